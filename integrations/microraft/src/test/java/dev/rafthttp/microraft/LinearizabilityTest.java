@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.microraft.SimulatedCluster.Member;
+import dev.rafthttp.raftpb.MessageType;
 import io.microraft.MembershipChangeMode;
 import io.microraft.Ordered;
 import io.microraft.QueryPolicy;
@@ -20,22 +21,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Writes and reads at all members while messages are lost or late, and members crash, campaign, join and leave. A
  * write's result is its position in the list, and a read's is the length, so the order in real time is easy to check.
+ * A {@link LivenessPhase} follows the faults. No member may stop with a failure, for example as if its log were lost.
  */
 class LinearizabilityTest extends Simulation {
-    private static final int SEEDS = Integer.getInteger("linearizability.seeds", 3);
-
     /** The highest result so far. Every call that begins later must see it. */
     private int highestResult;
 
@@ -44,39 +42,46 @@ class LinearizabilityTest extends Simulation {
     private final List<String> violations = new ArrayList<>();
     private final List<WordList> states = new ArrayList<>();
     private final List<CompletableFuture<?>> calls = new ArrayList<>();
-    private final Set<Long> killed = new TreeSet<>();
+    private SimulatedLinks links;
     private long lastId;
     private int reads;
 
-    static Stream<Arguments> seeds() {
-        return IntStream.rangeClosed(3, 5)
-                .boxed()
-                .flatMap(voters -> IntStream.range(0, SEEDS).mapToObj(seed -> Arguments.of(voters, seed)));
+    static IntStream seeds() {
+        return IntStream.range(0, 9);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void shouldBeLinearizableAndApplyEachWriteAtMostOnce(int voters, int seed) {
-        cluster = new SimulatedCluster(voters, seed * 10L + voters);
+    void shouldServeWhileFaultsLastAndBeLinearizable(int seed) {
+        int voters = 3 + seed % 3;
+        cluster = new SimulatedCluster(voters, seed * 1_000_003L);
         cluster.config = RaftConfig.newBuilder()
                 .setCommitCountToTakeSnapshot(40)
-                .setMaxPendingLogEntryCount(20)
+                .setMaxPendingLogEntryCount(cluster.random.nextBoolean() ? 10 : 20)
                 .build();
         cluster.stateMachines = id -> {
             states.add(new TwoChunks());
             return states.get(states.size() - 1);
         };
+        cluster.hasLanesOfGroups = cluster.random.nextBoolean();
+        if (cluster.random.nextInt(4) == 0) {
+            removeDigests();
+        }
+        links = new SimulatedLinks(cluster, cluster.random.nextInt(4) > 0);
         lastId = voters;
         cluster.start();
 
         for (int phase = 0; phase < 40; phase++) {
             injectFault(voters);
             for (int i = 0; i < 25; i++) {
-                call(any(cluster.members()));
+                call(any(cluster.members()), cluster.random.nextInt(6), 1 + cluster.random.nextInt(3000));
                 cluster.runFor(Duration.ofNanos(cluster.random.nextInt(i % 5 == 0 ? 150_000_000 : 2_000_000)));
             }
             cluster.sent.clear();
         }
+        new LivenessPhase(cluster, links, (member, isWrite) -> call(member, isWrite ? 1 : 4, 5000)).run();
+        cluster.members().forEach(member -> member.setBlocked(false));
+        cluster.members().stream().filter(Member::isStopped).forEach(Member::kill);
         heal();
 
         cluster.runUntil(() -> calls.stream().allMatch(CompletableFuture::isDone));
@@ -87,6 +92,7 @@ class LinearizabilityTest extends Simulation {
                 cluster.members().stream().filter(Member::leads).findAny().orElseThrow();
         List<String> history = leader.state.words;
         assertThat(violations).isEmpty();
+        assertThat(cluster.everyMember()).noneMatch(member -> member.failure.isDone());
         assertThat(history).doesNotHaveDuplicates().noneMatch(notApplied::contains);
         positions.forEach(
                 (word, position) -> assertThat(history.get(position - 1)).isEqualTo(word));
@@ -101,14 +107,13 @@ class LinearizabilityTest extends Simulation {
                 .isGreaterThan(20);
     }
 
-    private void call(Member member) {
+    private CompletableFuture<?> call(Member member, int kind, int writeTimeoutMillis) {
         String word = "w" + calls.size();
         int floor = highestResult;
-        int kind = cluster.random.nextInt(6);
         boolean isWrite = kind < 3;
         CompletableFuture<Ordered<Integer>> call = switch (kind) {
             case 0 -> member.node().replicate(word);
-            case 1, 2 -> member.member.replicate(word, Duration.ofMillis(1 + cluster.random.nextInt(3000)));
+            case 1, 2 -> member.member.replicate(word, Duration.ofMillis(writeTimeoutMillis));
             case 3 ->
                 member.node().query(WordList.LENGTH, QueryPolicy.LEADER_LEASE, Optional.empty(), Optional.empty());
             default -> member.read();
@@ -130,6 +135,7 @@ class LinearizabilityTest extends Simulation {
                 violations.add(word + " failed with " + failure);
             }
         }));
+        return call;
     }
 
     private void injectFault(int voters) {
@@ -138,8 +144,16 @@ class LinearizabilityTest extends Simulation {
         Member leader =
                 cluster.members().stream().filter(Member::leads).findAny().orElse(victim);
         victim.store.isContended = random.nextBoolean();
-        switch (random.nextInt(11)) {
+        switch (random.nextInt(13)) {
             case 0 -> cluster.losing = message -> random.nextInt(10) == 0;
+            case 11 ->
+                cluster.losing = message ->
+                        message.getType() == MessageType.MsgAppResp && message.getIndex() > leader.state.applied;
+            case 12 -> {
+                for (int i = 0; i < 30; i++) {
+                    call(leader, 1, 3000);
+                }
+            }
             case 1 -> {
                 cluster.losing = SimulatedCluster.touching(leader);
                 cluster.members().forEach(member -> member.reportDown(leader));
@@ -156,7 +170,6 @@ class LinearizabilityTest extends Simulation {
     private void kill(Member member) {
         if (cluster.members().size() > 1 && !member.isStopped()) {
             member.kill();
-            killed.add(member.id);
         }
     }
 
@@ -180,8 +193,10 @@ class LinearizabilityTest extends Simulation {
     private void heal() {
         cluster.losing = message -> false;
         cluster.delayMicros = message -> 100 + cluster.random.nextInt(500);
-        killed.forEach(cluster::start);
-        killed.clear();
+        links.healAll();
+        cluster.everyMember().stream()
+                .filter(member -> !cluster.members().contains(member))
+                .forEach(member -> cluster.start(member.id));
     }
 
     private <T> T any(List<T> choices) {

@@ -1,6 +1,7 @@
 package dev.rafthttp.microraft;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
@@ -17,6 +18,7 @@ import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
 import io.microraft.executor.RaftNodeExecutor;
+import io.microraft.report.RaftGroupMembers;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -71,6 +73,7 @@ final class SimulatedCluster implements AutoCloseable {
 
     private final List<MemberEndpoint> founders;
     private final Map<Long, Member> members = new TreeMap<>();
+    private final List<Member> processes = new ArrayList<>();
     private final Map<Long, SimulatedStore> stores = new HashMap<>();
 
     /** When the last message of each lane arrives, by sender, recipient and lane. */
@@ -108,6 +111,7 @@ final class SimulatedCluster implements AutoCloseable {
     Member start(long id, List<MemberEndpoint> itsFounders) {
         Member member = new Member(id, itsFounders);
         members.put(id, member);
+        processes.add(member);
         member.inline(member.member::start);
         return member;
     }
@@ -119,6 +123,19 @@ final class SimulatedCluster implements AutoCloseable {
 
     List<Member> members() {
         return members.values().stream().filter(member -> !member.isKilled).toList();
+    }
+
+    /** Includes the members that are not running. */
+    List<Member> everyMember() {
+        return List.copyOf(members.values());
+    }
+
+    /** Returns the latest membership that any process, also an earlier one, has seen committed. */
+    RaftGroupMembers latestCommittedMembers() {
+        return processes.stream()
+                .map(process -> process.node().getCommittedMembers())
+                .max(Comparator.comparingLong(RaftGroupMembers::getLogIndex))
+                .orElseThrow();
     }
 
     Member member(long id) {
@@ -152,9 +169,9 @@ final class SimulatedCluster implements AutoCloseable {
     Duration runUntil(BooleanSupplier condition) {
         long start = nanos;
         while (!condition.getAsBoolean()) {
-            assertThat(nanos - start)
-                    .as("virtual time until the condition holds")
-                    .isLessThan(120_000_000_000L);
+            if (nanos - start >= 120_000_000_000L) {
+                fail("the condition does not hold after two minutes of virtual time");
+            }
             step();
         }
         return Duration.ofNanos(nanos - start);
@@ -170,7 +187,7 @@ final class SimulatedCluster implements AutoCloseable {
         nanos = event.nanos;
         event.task.run();
         if (!event.task.isCancelled()) {
-            assertThat(event.task).succeedsWithin(Duration.ZERO);
+            assertDoesNotThrow(() -> event.task.get());
         }
     }
 
@@ -326,6 +343,9 @@ final class SimulatedCluster implements AutoCloseable {
         }
 
         void killSilently() {
+            if (isKilled) {
+                return;
+            }
             isKilled = true;
             store.crash(random);
             store.afterWrite = method -> {};

@@ -79,6 +79,12 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
         return entry == null ? 0 : entry.getTerm();
     }
 
+    @Override
+    public String toString() {
+        long last = entries.isEmpty() ? snapshotIndex() : entries.lastKey();
+        return "snapshot " + snapshotIndex() + ", last entry " + last + " of term " + termAt(last);
+    }
+
     int durableTerm() {
         return term.getTerm();
     }
