@@ -33,14 +33,18 @@ type Failover struct {
 	Node Candidate
 	View func() View
 
-	// PreVote and UsesLease describe the node's raft.Config.
-	PreVote, UsesLease bool
+	// PreVote, CheckQuorum and UsesLease describe the node's raft.Config.
+	PreVote, CheckQuorum, UsesLease bool
 }
 
 // OnDown returns the value for the OnDown field of sidecar.Config, or an error if a wrong report could do harm.
 func (f Failover) OnDown() (func(session context.Context, member uint64), error) {
 	if !f.PreVote {
 		return nil, errors.New("fast failover needs PreVote, because a false alarm would otherwise depose the leader")
+	}
+	if !f.CheckQuorum {
+		return nil, errors.New("fast failover needs CheckQuorum, because voters that still hear the leader would " +
+			"otherwise grant the pre-vote after a false alarm")
 	}
 	if f.UsesLease {
 		return nil, errors.New("fast failover needs ReadOnlySafe, because an early election would break a leader's lease")

@@ -65,7 +65,8 @@ func TestVotersCampaignInTurns(t *testing.T) {
 
 func TestOnlyTheLeaderIsForgotten(t *testing.T) {
 	node := &candidate{}
-	onDown := must(Failover{Node: node, View: func() View { return View{ID: 1, Leader: 2} }, PreVote: true}.OnDown())
+	view := func() View { return View{ID: 1, Leader: 2} }
+	onDown := must(Failover{Node: node, View: view, PreVote: true, CheckQuorum: true}.OnDown())
 	for _, member := range []uint64{3, 2} {
 		if onDown(context.Background(), member); node.forgot != (member == 2) {
 			t.Errorf("forgot the leader: %t, after member %d was down", node.forgot, member)

@@ -120,8 +120,9 @@ func TestFalseAlarmChangesNoTerm(t *testing.T) {
 
 func TestFastFailoverRejectsUnsafeConfig(t *testing.T) {
 	for want, config := range map[string]*raft.Config{
-		"needs PreVote":      {},
-		"needs ReadOnlySafe": {PreVote: true, ReadOnlyOption: raft.ReadOnlyLeaseBased},
+		"needs PreVote":      {CheckQuorum: true},
+		"needs CheckQuorum":  {PreVote: true},
+		"needs ReadOnlySafe": {PreVote: true, CheckQuorum: true, ReadOnlyOption: raft.ReadOnlyLeaseBased},
 	} {
 		if _, err := FastFailover(nil, config); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got error %v, want %q", err, want)
