@@ -15,6 +15,10 @@ import java.util.function.BiConsumer;
 /** Reads the certificates of a PEM file. */
 final class Certificates {
     private static final String LABEL = "CERTIFICATE";
+
+    /** OpenSSL's label for a certificate that is followed by trust settings. The JDK would ignore those. */
+    private static final String TRUSTED_LABEL = "TRUSTED CERTIFICATE";
+
     private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
     private static final String ANY_USAGE = "2.5.29.37.0";
@@ -63,11 +67,17 @@ final class Certificates {
         InvalidPemException failure = new InvalidPemException("contains no certificate");
         List<PemFile.Block> blocks = file.labelled(LABEL);
         for (int i = 0; i < blocks.size(); i++) {
+            String position = " (certificate " + (i + 1) + " of " + blocks.size() + ")";
+            if (blocks.get(i).label().equals(TRUSTED_LABEL)) {
+                throw new InvalidPemException("contains a " + TRUSTED_LABEL + " block" + position
+                        + ", whose trust settings are not supported; delete the block if they reject the certificate,"
+                        + " or else convert it with \"openssl x509 -in BLOCK.pem\"");
+            }
             try {
                 certificates.add(SHARED.intern(parse(blocks.get(i))));
             } catch (InvalidPemException e) {
                 failure = e;
-                skipped.accept(blocks.get(i), e.problem() + " (certificate " + (i + 1) + " of " + blocks.size() + ")");
+                skipped.accept(blocks.get(i), e.problem() + position);
             }
         }
         if (certificates.isEmpty()) {
@@ -79,7 +89,14 @@ final class Certificates {
     static X509Certificate parse(PemFile.Block block) throws InvalidPemException {
         try {
             CertificateFactory x509 = CertificateFactory.getInstance("X.509");
-            return (X509Certificate) x509.generateCertificate(new ByteArrayInputStream(block.bytes()));
+            ByteArrayInputStream der = new ByteArrayInputStream(block.bytes());
+            X509Certificate certificate = (X509Certificate) x509.generateCertificate(der);
+            // Trust settings remain in a block whose label was edited, and may reject the certificate.
+            if (der.available() > 0) {
+                throw new InvalidPemException("contains a certificate that is followed by " + der.available()
+                        + " bytes, such as OpenSSL's trust settings");
+            }
+            return certificate;
         } catch (CertificateException | RuntimeException e) {
             throw new InvalidPemException("contains a malformed certificate: " + e.getMessage(), e);
         }

@@ -12,6 +12,7 @@ import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -32,6 +33,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -308,6 +310,34 @@ class PeerTlsTest {
 
             assertThat(loader.skipped()).singleElement().asString().contains("ca.pem", "(line ");
         }
+    }
+
+    @Test
+    void shouldRejectFileWhenCertificateHasTrustSettings() throws Exception {
+        String rejected = rejectedByOpenSsl(new TestCa("old").pem(), "TRUSTED CERTIFICATE");
+
+        assertThat(TlsErrors.in(files(issued.certificatePem() + rejected, issued.keyPem(), ca.pem() + rejected)))
+                .hasSize(2)
+                .allSatisfy(error -> assertThat(error.problem())
+                        .contains("TRUSTED CERTIFICATE block (certificate 2 of 2)", "openssl x509"));
+    }
+
+    @Test
+    void shouldSkipCertificateWhenOnlyItsLabelHidesTrustSettings() throws Exception {
+        String rejected = rejectedByOpenSsl(new TestCa("old").pem(), "CERTIFICATE");
+
+        TlsLoader loader = new TlsLoader(files(issued.certificatePem(), issued.keyPem(), ca.pem() + rejected));
+
+        assertThat(loader.skipped()).singleElement().asString().contains("trust settings (certificate 2 of 2)");
+    }
+
+    /** Appends what {@code openssl x509 -addreject clientAuth} does. */
+    private static String rejectedByOpenSsl(String pem, String label) {
+        ByteArrayOutputStream der = new ByteArrayOutputStream();
+        der.writeBytes(Base64.getMimeDecoder().decode(pem.replaceAll("-----.*-----", "")));
+        der.writeBytes(HexFormat.of().parseHex("300ca00a06082b06010505070302"));
+        return "-----BEGIN %s-----\n%s\n-----END %1$s-----\n"
+                .formatted(label, Base64.getMimeEncoder().encodeToString(der.toByteArray()));
     }
 
     @Test
