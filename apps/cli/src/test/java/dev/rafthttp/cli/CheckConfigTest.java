@@ -198,6 +198,7 @@ class CheckConfigTest {
             value = {
                 SIDECAR + "--listen-peer-urls=http://0.0.0.0:1 | internal.http.PlainPortWarning | has no TLS",
                 SIDECAR + "--initial-cluster-token=a\u00a0 | cli.options.ClusterOptions | U+00A0 NO-BREAK SPACE",
+                SIDECAR + "--initial-cluster-token=“a” | cli.options.ClusterOptions | U+201C LEFT DOUBLE QUOTATION",
                 "sidecar --name=a --initial-cluster=a=http://$PEER,b=http://192.0.2.1:1"
                         + " | internal.client.LoopbackCheck | listens only on loopback"
             })

@@ -33,9 +33,10 @@ public class ClusterOptions {
             description = "Cluster token, used with the peer URLs to derive the member and cluster IDs.")
     private String token = "";
 
-    /** Warns of a character that the operator cannot see. It is no error, because a cluster's token cannot change. */
+    /** Warns of a character that is easily overlooked. It is no error, because a cluster's token cannot change. */
     static final class Token implements ITypeConverter<String> {
-        private static final Pattern UNSEEN = Pattern.compile(ConfigFile.INVISIBLE + "|\\p{Cc}|^ | $");
+        private static final Pattern UNSEEN =
+                Pattern.compile(ConfigFile.INVISIBLE + "|" + ConfigFile.TYPOGRAPHIC_QUOTE + "|\\p{Cc}|^ | $");
 
         @Override
         public String convert(String token) {

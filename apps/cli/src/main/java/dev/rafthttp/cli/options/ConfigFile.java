@@ -47,6 +47,9 @@ final class ConfigFile {
     /** Looks like a space or like nothing, but is neither to YAML, and changes the IDs if it is in the cluster token. */
     static final Pattern INVISIBLE = Pattern.compile("[\\p{Z}\\p{Cf}\\x85&&[^ ]]");
 
+    /** Word processors put these around a value. To YAML and to a shell, they are part of it. */
+    static final Pattern TYPOGRAPHIC_QUOTE = Pattern.compile("^%1$s|%1$s$".formatted("[\\p{Pi}\\p{Pf}‚„＂＇]"));
+
     private static final Pattern COMMENT = Pattern.compile("(?:^|[ \\t])#.*", Pattern.DOTALL);
 
     private static final String SAVE_AS_UTF_8 = "; save the file as UTF-8";
@@ -175,6 +178,14 @@ final class ConfigFile {
                         part,
                         "unquoted " + value.getValue() + " is ambiguous for " + PeerUrls.redact(key)
                                 + "; delete the line to use the default, or quote the value to use it as text");
+            }
+            Matcher quote = TYPOGRAPHIC_QUOTE.matcher(value.getValue());
+            if (value.isPlain() && quote.find()) {
+                throw error(
+                        part,
+                        "found " + LogText.character(quote.group().codePointAt(0)) + " around the value of "
+                                + PeerUrls.redact(key) + ", which YAML reads as part of the value; replace it with \","
+                                + " or keep it by enclosing the whole value in \"");
             }
             // Aliases can repeat a value any number of times.
             valueChars += value.getValue().length();

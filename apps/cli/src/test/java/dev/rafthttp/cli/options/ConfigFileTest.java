@@ -88,6 +88,19 @@ class ConfigFileTest {
                 .isEqualTo("a\u00a0");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"“a”", "‘a’", "„a“", "«a»", "＂a＂", "“a\"", "a”", "[a, “b”]", "“a” # note"})
+    void shouldRejectValueWhenItsQuotesAreTypographic(String value) {
+        assertThatThrownBy(() -> read("name: a\ntoken: " + value, UTF_8))
+                .hasMessageMatching(".*line 2: found U\\+.* QUOTATION MARK around the value of token.*");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"\"“a”\", “a”", "a’s, a’s", "a # “b”, a"})
+    void shouldAcceptTypographicQuoteWhenItIsQuotedOrNotAroundValue(String text, String value) throws IOException {
+        assertThat(read("token: " + text, UTF_8).value("token")).isEqualTo(value);
+    }
+
     @Test
     void shouldRejectManyNodesBeforeBuildingThem() {
         assertThatThrownBy(() -> read("name: [" + "?,".repeat(130_000) + "]", UTF_8))
