@@ -41,6 +41,18 @@ final class DatabaseReader {
         return groups;
     }
 
+    /** Rejects a database from which a restore would found an empty cluster, in the place of one that has data. */
+    void checkRestorable() throws IOException, RocksDBException {
+        for (long group : groups()) {
+            if (ReplicaReader.exists(this, group)
+                    && (get(Keys.of(group, Keys.SNAPSHOT)) != null
+                            || !isEmpty(Keys.ofIndexes(group, Keys.ENTRY, 1, Long.MAX_VALUE)))) {
+                return;
+            }
+        }
+        throw new IOException("no replica in it has an entry or a snapshot; use a member that has joined its cluster");
+    }
+
     /** Returns a value that is never split. */
     byte @Nullable [] get(byte[] key) throws RocksDBException {
         return rocks.get(Keys.withPiece(key, Keys.LAST_PIECE));

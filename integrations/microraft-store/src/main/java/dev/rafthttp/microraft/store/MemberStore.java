@@ -262,8 +262,8 @@ public final class MemberStore implements AutoCloseable {
      *
      * @param target an empty or missing directory
      * @throws IllegalStateException if the store is closed
-     * @throws IOException if the target is in use or cannot be written, which does not affect the store, or if the store
-     *     has failed
+     * @throws IOException if the target is in use or cannot be written, which does not affect the store, if no replica
+     *     has an entry or a snapshot yet, or if the store has failed
      */
     public void backup(Path target) throws IOException {
         String failed = "cannot back up the store in " + directory + " to " + target + ": ";
@@ -276,6 +276,7 @@ public final class MemberStore implements AutoCloseable {
             try {
                 // A leader applies an entry that its followers have synced, even if it has not itself.
                 writer.syncAll();
+                reader.checkRestorable();
                 StoreDirectory.create(
                                 target, new Owner(true, directory.cluster(), directory.member()), database::copyTo)
                         .close();
@@ -288,7 +289,8 @@ public final class MemberStore implements AutoCloseable {
     /**
      * Checks that {@link #restore} can read a backup or a stopped member's store, by reading all of it.
      *
-     * @throws IOException if it is incomplete, damaged or in use. The message names the cause
+     * @throws IOException if it is incomplete, damaged or in use, or no replica in it has an entry or a snapshot. The
+     *     message names the cause
      */
     public static void verify(Path source) throws IOException {
         NativeLibrary.load();
@@ -311,7 +313,7 @@ public final class MemberStore implements AutoCloseable {
      * @param target an empty or missing directory
      * @param voter the member that will use the store, which need not be the source's member
      * @return the ID of the new cluster. It is random, so that neither an old member nor another restore can join
-     * @throws IOException if the source is damaged or in use, or the target is not empty. If the target contains a
+     * @throws IOException if {@link #verify} rejects the source, or the target is not empty. If the target contains a
      *     store, the message names its cluster
      */
     public static ClusterId restore(Path source, Path target, MemberEndpoint voter) throws IOException {

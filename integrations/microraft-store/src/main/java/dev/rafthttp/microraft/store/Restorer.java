@@ -59,13 +59,14 @@ final class Restorer implements AutoCloseable {
         if (isInsideSource(target.toAbsolutePath().normalize())) {
             throw new IOException("the target must be outside the source");
         }
+        List<Long> groups = groups();
         ClusterId cluster = RestoredClusters.newId();
         StoreDirectory.create(target, new Owner(false, cluster, member), prepared -> {
                     Database.create(prepared);
                     Database.Location location = new Database.Location(prepared, prepared, member);
                     try (Database database = new Database(location, 0, RocksDB::syncWal);
                             BatchWriter writer = new BatchWriter(database, "microraft-" + member + "-restore")) {
-                        for (long group : groups()) {
+                        for (long group : groups) {
                             ReplicaLog log =
                                     new ReplicaLog(group, writer, ReplicaFormat.UNDECODED, () -> {}, closed -> {});
                             copy(reader(group), log, voterOfGroup.apply(group));
@@ -83,7 +84,8 @@ final class Restorer implements AutoCloseable {
     }
 
     /** Leaves out the groups that have only tombstones, or whose creation was interrupted. */
-    private List<Long> groups() throws RocksDBException {
+    private List<Long> groups() throws IOException, RocksDBException {
+        source.reader().checkRestorable();
         List<Long> groups = new ArrayList<>();
         for (long group : source.reader().groups()) {
             if (ReplicaReader.exists(source.reader(), group)) {

@@ -171,6 +171,45 @@ class BackupTest {
                 .close();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldRejectStoreWhenNoReplicaHasEntryOrSnapshot(boolean hasReplica) throws IOException {
+        String cause = "no replica in it has an entry or a snapshot";
+        try (MemberStore running = Models.open(store)) {
+            running.delete(7);
+            if (hasReplica) {
+                SharedStore.Log log = Models.create(running, 0);
+                log.persistAndFlushTerm(Models.term(3, Models.endpoint(2)));
+                log.persistSnapshotChunk(Models.chunk(20, 3, 0, 2, "incomplete"));
+            }
+
+            assertThatThrownBy(() -> running.backup(target)).hasMessageContaining(cause);
+        }
+
+        assertThatThrownBy(() -> MemberStore.verify(store)).hasMessageContaining(cause);
+        assertThatThrownBy(() -> MemberStore.restore(store, target, VOTER)).hasMessageContaining(cause);
+        assertThat(target).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldBackUpWhenOneReplicaHasEntryOrSnapshot(boolean isSnapshot) throws IOException {
+        try (MemberStore running = Models.open(directory.resolve("other"))) {
+            Models.create(running, 1);
+            SharedStore.Log log = Models.create(running, 2);
+            if (isSnapshot) {
+                log.persistSnapshotChunk(Models.chunk(9, 1, 0, 1, "all"));
+                log.flush();
+            } else {
+                log.persistLogEntries(List.of(Models.entry(1, 1, "first")));
+            }
+
+            running.backup(target);
+        }
+
+        assertThatNoException().isThrownBy(() -> MemberStore.verify(target));
+    }
+
     @Test
     void shouldNotStartMemberOnBackup() throws IOException {
         Map<Path, Integer> before = Directories.hashes(backup);
@@ -239,8 +278,8 @@ class BackupTest {
     void shouldKeepBackupPrivateWhenDirectoryIsShared() throws IOException {
         Files.setPosixFilePermissions(Files.createDirectory(target), PosixFilePermissions.fromString("rwxr-xr-x"));
 
-        try (MemberStore empty = Models.open(directory.resolve("empty"))) {
-            empty.backup(target);
+        try (MemberStore running = Models.open(store)) {
+            running.backup(target);
         }
 
         MemberStore.verify(target);
