@@ -15,6 +15,7 @@ import dev.rafthttp.microraft.ReplicaStorage;
 import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.microraft.fixture.RestoredStates;
 import dev.rafthttp.microraft.internal.SharedStore;
+import dev.rafthttp.testkit.Samples;
 import io.microraft.MembershipChangeMode;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
@@ -101,6 +102,32 @@ class BackupTest {
             restored.open(cluster, VOTER.id(), 8, OperationCodec.strings())
                     .log()
                     .checkReplica(Models.endpoint(1));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"member-store", "backup"})
+    void shouldVerifyAndRestoreSample(String name) throws IOException {
+        Path sample = Samples.copy("511e82993/" + name, directory.resolve("sample"));
+
+        MemberStore.verify(sample);
+        ClusterId cluster = MemberStore.restore(sample, target, VOTER);
+
+        try (MemberStore restored = MemberStore.open(target, cluster, VOTER.id())) {
+            String urls = "[[http://member-5:2380]]";
+            assertThat(restored.groups()).containsExactly(7L);
+            for (long group : List.of(0L, 7L)) {
+                assertThat(Models.describe(read(restored, cluster, group)))
+                        .containsExactly(
+                                "local " + urls + " votes",
+                                "initial 0 " + urls + " [5]",
+                                "term 2 vote null",
+                                "chunk 0/2 at 4@1 4 " + urls + " [5] first",
+                                "chunk 1/2 at 4@1 4 " + urls + " [5] second",
+                                "entry 5@1 value-5",
+                                "entry 6@2 value-6",
+                                "entry 7@2 ADD_OR_PROMOTE_TO_FOLLOWER 5 " + urls);
+            }
         }
     }
 

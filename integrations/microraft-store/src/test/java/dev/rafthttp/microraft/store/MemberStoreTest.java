@@ -350,6 +350,20 @@ class MemberStoreTest {
         }
     }
 
+    @Test
+    void shouldOpenSampleWithTombstone() throws IOException {
+        try (MemberStore store = Models.open(Samples.copy("511e82993/member-store", directory.resolve("sample")))) {
+            assertThat(store.groups()).containsExactly(7L);
+            for (long group : List.of(0L, 7L)) {
+                assertThat(Models.describe(Models.restore(store, group)))
+                        .isEqualTo(Files.readAllLines(Samples.path("511e82993/member-store.txt")));
+            }
+            SharedStore.Log deleted = Models.open(store, 8).log();
+            assertThatThrownBy(() -> deleted.checkReplica(local)).hasMessageContaining("it was deleted");
+            deleted.checkReplica(Models.endpoint(4));
+        }
+    }
+
     /** Without its MANIFEST's last record, the killed store needs both of its recycled logs. */
     @ParameterizedTest
     @CsvSource({"stopped, false", "killed, false", "killed, true"})
