@@ -37,6 +37,7 @@ class CheckoutIT {
                 "pom.xml",
                 "bin/rafthttp",
                 "bin/build.sh",
+                "bin/rafthttp-example",
                 LAUNCHER,
                 "apps/dist/pom.xml",
                 "rafthttp-core/pom.xml",
@@ -94,6 +95,21 @@ class CheckoutIT {
 
         assertThat(rafthttp("relay").stderr().contains("the sources have changed"))
                 .isEqualTo(isSource);
+    }
+
+    @Test
+    void shouldPassDirectoryToReplicatedList() throws IOException {
+        Path target = Files.createDirectories(home.resolve("examples/replicated-list/target"));
+        Files.createFile(target.resolve("rafthttp-example-replicated-list-" + Distribution.VERSION + ".jar"));
+        Path java = Files.createDirectory(directory.resolve("bin")).resolve("java");
+        assertThat(Files.writeString(java, "#!/bin/sh\necho \"$@\"\n").toFile().setExecutable(true))
+                .isTrue();
+
+        Result result = Command.of(home.resolve("bin/rafthttp-example"), "replicated-list", "list.rafthttp")
+                .env("JAVA_HOME", directory)
+                .run();
+
+        assertThat(result.stdout()).endsWith("ReplicatedList list.rafthttp\n");
     }
 
     @Test
