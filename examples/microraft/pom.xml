@@ -125,6 +125,35 @@
         <version>3.5.1</version>
       </plugin>
       <plugin>
+        <!-- bin/kvstore loads every jar that it finds, so remove those of other versions. -->
+        <artifactId>maven-clean-plugin</artifactId>
+        <version>3.5.0</version>
+        <executions>
+          <execution>
+            <id>class-path</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}</directory>
+                  <includes>
+                    <include>*.jar</include>
+                    <include>lib/*</include>
+                  </includes>
+                  <excludes>
+                    <exclude>${project.build.finalName}.jar</exclude>
+                  </excludes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Copies the class path for bin/kvstore. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.9.0</version>
@@ -159,7 +188,7 @@
 
   <profiles>
     <profile>
-      <!-- In the rafthttp checkout, applies its JUnit extensions. A copy of this example does not need them. -->
+      <!-- In the rafthttp checkout, applies its JUnit extensions and build rules. A copy needs neither. -->
       <id>checkout</id>
       <activation>
         <file>
@@ -177,6 +206,29 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.2.0</version>
+            <executions>
+              <execution>
+                <id>discard-stale-output</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <ant antfile="${maven.multiModuleProjectDirectory}/.mvn/discard-stale-output.xml" inheritRefs="true"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>
