@@ -15,10 +15,11 @@ fail() {
     exit 1
 }
 
-# is_stale FILE: succeeds if FILE is missing or older than any POM or main source file, at any depth.
+# is_stale FILE: succeeds if FILE is missing or older than any POM or main source, at any depth. Directories count,
+# because a deleted or renamed source changes only its directory.
 is_stale() {
     [ ! -e "$1" ] || [ -n "$(cd "$home" && find . -type d \( -name .git -o -name target -o -path '*/src/test' \) -prune \
-        -o -type f \( -name pom.xml -o -path '*/src/main/*' \) -newer "$1" -print | head -n 1)" ]
+        -o \( -name pom.xml -o -path '*/src/main' -o -path '*/src/main/*' \) -newer "$1" -print | head -n 1)" ]
 }
 
 # build MODULE FILE [MVN-OPTION]...: builds MODULE if FILE is stale. FILE is the last file that the build writes.

@@ -98,6 +98,36 @@ class CheckoutIT {
     }
 
     @Test
+    void shouldRebuildWhenSourceIsDeleted() throws IOException {
+        rafthttp("sidecar");
+        Path source = home.resolve("rafthttp-core/src/main/proto/raft.proto");
+        Files.delete(source);
+        // The file system's clock may not have advanced since the build.
+        Files.setLastModifiedTime(
+                source.getParent(), FileTime.from(Instant.now().plusSeconds(10)));
+
+        assertThat(rafthttp("relay").stderr()).contains("the sources have changed");
+    }
+
+    @Test
+    void shouldNotRunKvstoreWhenOnlyEarlierVersionIsBuilt() throws IOException {
+        Path example = home.resolve("examples/microraft");
+        Files.createDirectories(example.resolve("bin"));
+        Files.createFile(Files.createDirectory(example.resolve("target")).resolve("rafthttp-kvstore-0.1.0.jar"));
+        for (String file : List.of("pom.xml", "bin/kvstore")) {
+            Files.copy(
+                    Checkout.resolve("examples/microraft/" + file),
+                    example.resolve(file),
+                    StandardCopyOption.COPY_ATTRIBUTES);
+        }
+
+        Result result = Command.of(example.resolve("bin/kvstore"), "demo").run();
+
+        assertThat(result.status()).isEqualTo(1);
+        assertThat(result.stderr()).contains("version " + Distribution.VERSION + " is not built", "run mvn package");
+    }
+
+    @Test
     void shouldPassDirectoryToReplicatedList() throws IOException {
         Path target = Files.createDirectories(home.resolve("examples/replicated-list/target"));
         Files.createFile(target.resolve("rafthttp-example-replicated-list-" + Distribution.VERSION + ".jar"));
