@@ -62,6 +62,32 @@ class ClientInstallationIT {
         assertThat(run("cargo run --quiet")).contains("rafthttp_sidecar::raft_rs");
     }
 
+    @Test
+    void shouldResolveGoModuleAgainWhenCommandsAreRepeatedAfterUpdate() throws IOException {
+        run("go mod init example.test/node");
+        Files.writeString(project.resolve("main.go"), "package main\nimport _ \"rafthttp.dev/sidecar/etcdraft\"\n");
+        run(documented("go mod edit"));
+        run("go mod edit -require rafthttp.dev/sidecar@v0.1.0; ! go list -deps .");
+
+        run(documented("go mod edit"));
+
+        assertThat(run("go list -deps .")).contains("rafthttp.dev/sidecar/etcdraft");
+    }
+
+    @Test
+    void shouldResolveCrateAgainWhenCommandIsRepeatedAfterUpdate() throws IOException {
+        run("cargo init --name node --vcs none");
+        run(documented("cargo add"));
+        Path manifest = project.resolve("Cargo.toml");
+        Files.writeString(
+                manifest, Files.readString(manifest).replaceFirst("\\{ version = \"[^\"]*", "{ version = \"0.1.0"));
+        run("! cargo tree");
+
+        run(documented("cargo add"));
+
+        assertThat(run("cargo tree")).contains("rafthttp-sidecar");
+    }
+
     private static String documented(String prefix) throws IOException {
         List<String> scripts = CommandPage.blocks(GUIDE, Files.readAllLines(Checkout.resolve(GUIDE))).stream()
                 .map(block -> String.join("\n", block.lines()))
