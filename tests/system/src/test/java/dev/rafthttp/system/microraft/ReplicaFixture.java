@@ -3,7 +3,9 @@ package dev.rafthttp.system.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.dashboard.Dashboard;
 import dev.rafthttp.microraft.MemberEndpoint;
@@ -17,6 +19,7 @@ import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.TcpProxy;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.MembershipChangeMode;
 import io.microraft.Ordered;
@@ -62,7 +65,14 @@ abstract class ReplicaFixture extends SidecarFixture {
     RaftConfig config = config().build();
     Consumer<Journal> onNewJournal = journal -> {};
 
+    /** The founders that the members are told when they start. */
+    List<Integer> founders = List.of(1, 2, 3);
+
     private final Setup setup;
+
+    /** Where the members listen that are behind a proxy. */
+    private final Map<Integer, URI> hidden = new HashMap<>();
+
     private final List<MemberEndpoint> endpoints = LongStream.rangeClosed(1, 4)
             .mapToObj(id -> MemberEndpoint.of(id, FreeUrls.next().toString()))
             .toList();
@@ -126,6 +136,18 @@ abstract class ReplicaFixture extends SidecarFixture {
         }
     }
 
+    /** Puts a proxy at the URL of a member that has yet to start. The member's own streams do not pass through it. */
+    TcpProxy proxyFor(int id) {
+        hidden.put(id, FreeUrls.next());
+        TcpProxy proxy = new TcpProxy(endpoint(id).urls().get(0).getPort(), listenUrl(id));
+        running.add(proxy);
+        return proxy;
+    }
+
+    private URI listenUrl(int id) {
+        return hidden.getOrDefault(id, endpoint(id).urls().get(0));
+    }
+
     /** Starts the founders, and makes member 1 their leader. */
     void startFounders() {
         List.of(1, 2, 3).forEach(this::start);
@@ -150,7 +172,8 @@ abstract class ReplicaFixture extends SidecarFixture {
                 .reportListener(listener)
                 .onFailure(failures::add);
         if (sidecar == null) {
-            builder.transport(transport -> configure(id, transport));
+            builder.listen(listenUrl(id).getHost(), listenUrl(id).getPort())
+                    .transport(transport -> configure(id, transport));
         } else {
             builder.sidecar(sidecar);
         }
@@ -173,7 +196,8 @@ abstract class ReplicaFixture extends SidecarFixture {
         MicroRaftGroups.Builder builder = MicroRaftGroups.builder(Sidecars.CLUSTER, endpoint(id), founders())
                 .onFailure(failures::add);
         if (sidecar == null) {
-            builder.transport(transport -> configure(id, transport));
+            builder.listen(listenUrl(id).getHost(), listenUrl(id).getPort())
+                    .transport(transport -> configure(id, transport));
         } else {
             builder.sidecar(sidecar);
         }
@@ -218,7 +242,16 @@ abstract class ReplicaFixture extends SidecarFixture {
         URI address = FreeUrls.next();
         SidecarOptions defaults = optionsOfA();
         start(new SidecarOptions(
-                Sidecars.cluster(endpoint(id).id(), endpoint(id).urls().get(0), List.of()),
+                new SidecarOptions.Cluster(
+                        Sidecars.CLUSTER,
+                        new SidecarOptions.Self(
+                                endpoint(id).id(),
+                                List.of(listenUrl(id)),
+                                endpoint(id).urls()),
+                        List.of(),
+                        Map.of(),
+                        Dialect.PUSH,
+                        ServerVersion.DEFAULT),
                 defaults.transport().with(transport -> transport.maxMessageBytes(MAX_MESSAGE_BYTES)),
                 new ApiSettings(address, Optional.empty(), Optional.empty()),
                 directory.resolve("snapshots-" + id),
@@ -241,7 +274,7 @@ abstract class ReplicaFixture extends SidecarFixture {
     }
 
     private List<MemberEndpoint> founders() {
-        return endpoints.subList(0, 3);
+        return founders.stream().map(this::endpoint).toList();
     }
 
     /** Does nothing if the members are {@link MicroRaftMember}s, whose peers follow the membership by themselves. */
