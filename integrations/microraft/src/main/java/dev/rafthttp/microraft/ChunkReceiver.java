@@ -18,8 +18,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the large snapshot chunks that {@link ChunkUploads} sends as snapshot data. Reassembles the original
- * message and passes it to the transport's callback, so that MicroRaft stores the chunk. Thread-safe.
+ * Receives the large runs of chunks that {@link SnapshotMessages} sends as snapshot data. Reassembles the original
+ * message and passes it to the transport's callback, so that MicroRaft stores the chunks. Thread-safe.
  */
 final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
     private final Path directory;
@@ -61,16 +61,16 @@ final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
     }
 
     /**
-     * Reads a chunk into memory. The chunks of all groups together occupy at most a quarter of the heap until Raft has
+     * Reads a run into memory. The runs of all groups together occupy at most a quarter of the heap until Raft has
      * accepted them; further ones wait in their files.
      *
-     * @throws IOException if the chunk is corrupt, or larger than a quarter of the heap. If it had to wait, the stage
+     * @throws IOException if the run is corrupt, or larger than a quarter of the heap. If it had to wait, the stage
      *     fails instead
      */
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {
-        // Decoding holds the chunk twice.
+        // Decoding holds a chunk twice, and a run may be a single one.
         SnapshotMemory.Reservation reservation = memory.reserve(2 * Files.size(data));
         try {
             CompletionStage<Void> accepted = Stages.isDone(reservation.granted())
@@ -105,8 +105,10 @@ final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
     private static CompletionStage<Void> deliver(
             Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
         try (InputStream in = Files.newInputStream(data)) {
-            return raft.apply(
-                    new Envelope(snapshot.peer(), snapshot.group(), ChunkUploads.join(snapshot.message(), in)));
+            return raft.apply(new Envelope(
+                    snapshot.peer(),
+                    snapshot.group(),
+                    SnapshotMessages.join(snapshot.message(), in, Files.size(data))));
         }
     }
 

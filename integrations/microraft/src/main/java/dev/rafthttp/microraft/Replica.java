@@ -14,10 +14,10 @@ import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecarclient.SidecarClient;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
+import io.microraft.RaftNodeStatus;
 import io.microraft.report.RaftNodeReport;
 import java.io.IOException;
 import java.util.Collection;
@@ -51,9 +51,6 @@ final class Replica implements NodeHost {
     private final ManagedNode node;
     private final @Nullable GroupPeers peers;
 
-    /** Null if each chunk travels in one message. */
-    private final @Nullable ChunkUploads uploads;
-
     /** Null unless the store is shared. */
     private final SharedStore.@Nullable Log log;
 
@@ -83,10 +80,6 @@ final class Replica implements NodeHost {
         messages = new ReplicaMessages(groupId);
         problems = new ReplicaProblems(host, group);
         executor = host.threads().newNodeExecutor();
-        uploads = host.link()
-                .managed()
-                .map(link -> new ChunkUploads(link.transport()))
-                .orElse(null);
         ReplicaStorage.Opened opened = storage.open(host, group);
         log = opened.store() instanceof SharedStore.Log shared ? shared : null;
         try {
@@ -165,15 +158,16 @@ final class Replica implements NodeHost {
             return RaftCallback.ACCEPTED;
         }
         reported.remove(envelope.peer());
+        NodeMessage converted = messages.read(message);
         if (!node.isStopped()) {
-            checkReadable(message);
+            checkReadable(message, converted);
         }
         long bytes = message.getSerializedSize() + (1L + message.getEntriesCount()) * Payload.FRAMING_BYTES;
-        return node.deliver(messages.read(message), bytes);
+        return node.deliver(converted, bytes);
     }
 
     /** Keeps what this member's codec cannot read out of its log. It then stays behind until it is upgraded. */
-    private void checkReadable(Message message) throws IOException {
+    private void checkReadable(Message message, NodeMessage converted) throws IOException {
         long index = message.getSnapshot().getMetadata().getIndex();
         try {
             if (message.getType() == MessageType.MsgApp) {
@@ -184,8 +178,10 @@ final class Replica implements NodeHost {
                     }
                     clearProblemIf(entry.getIndex() == unreadableIndex.get());
                 }
-            } else if (ChunkUploads.hasChunk(message)) {
-                shared().codec().readChunk(message.getSnapshot().getData());
+            } else if (converted instanceof NodeMessage.Snapshot snapshot) {
+                for (Payload chunk : snapshot.chunks()) {
+                    shared().codec().readChunk(chunk.bytes());
+                }
             }
         } catch (Throwable failure) {
             unreadableIndex.set(index);
@@ -240,22 +236,22 @@ final class Replica implements NodeHost {
     }
 
     @Override
-    public void send(RaftEndpoint target, NodeMessage message) {
+    public CompletionStage<?> send(RaftEndpoint target, NodeMessage message) {
         if (!host.isStarted()) {
-            return;
+            return RaftCallback.ACCEPTED;
         }
         try {
             Envelope envelope = new Envelope(memberOf(target), group, messages.write(target, message));
-            if (uploads != null && ChunkUploads.hasChunk(envelope.message())) {
-                uploads.send(envelope, maxMessageBytes(target));
-            } else {
-                host.link().send(envelope);
+            if (message instanceof NodeMessage.Snapshot && host.link() instanceof ManagedLink link) {
+                return SnapshotMessages.send(link.transport(), envelope, maxMessageBytes(target));
             }
+            host.link().send(envelope);
         } catch (Throwable failure) {
             FatalErrors.report(failure);
             // Raft tolerates the loss, and sends the message again.
             LOG.error("{} failed to send a message to {}", node.name(), target, failure);
         }
+        return RaftCallback.ACCEPTED;
     }
 
     @Override
@@ -264,11 +260,8 @@ final class Replica implements NodeHost {
     }
 
     @Override
-    public long maxChunkAheadBytes(RaftEndpoint target) {
-        // A sidecar uploads every chunk. Half of the limit leaves room for the members in the chunk's message.
-        return host.link().transport() instanceof SidecarClient
-                ? 0
-                : Math.min(ChunkUploads.LARGE_BYTES - 1, maxMessageBytes(target) / 2);
+    public boolean canUpload() {
+        return host.link().managed().isPresent();
     }
 
     @Override
@@ -298,6 +291,9 @@ final class Replica implements NodeHost {
 
     @Override
     public void onReport(RaftNodeReport report) {
+        if (report.getStatus() == RaftNodeStatus.TERMINATED) {
+            problems.clear();
+        }
         long unreadable = unreadableIndex.get();
         clearProblemIf(unreadable != 0 && report.getLog().getCommitIndex() >= unreadable);
         if (peers != null) {

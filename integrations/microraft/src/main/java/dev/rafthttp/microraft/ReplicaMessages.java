@@ -12,13 +12,14 @@ import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.RaftMessage;
 import java.io.IOException;
 import java.util.List;
 
 /**
  * Converts a node's messages to raftpb and back. It adds to {@link RaftpbMapping} what MicroRaft's messages lack: a
- * leader's founders, a rejection's hint, and forwarded requests. Operations and chunks stay encoded. Immutable.
+ * leader's founders, a rejection's hint, runs of chunks, and forwarded requests. Operations and chunks stay encoded. Immutable.
  */
 final class ReplicaMessages {
     /** The codec for messages and stores that carry {@link Payload}s. */
@@ -70,6 +71,15 @@ final class ReplicaMessages {
             return mapping.write(to, rejection.message()).toBuilder()
                     .setIndex(rejection.hint())
                     .build();
+        }
+        if (message instanceof NodeMessage.Snapshot snapshot) {
+            return SnapshotMessages.withChunks(mapping.write(to, snapshot.offer()), snapshot);
+        }
+        if (message instanceof NodeMessage.ChunkRequest request) {
+            Message raftpb = mapping.write(to, request.message());
+            MessageContext.Builder context = MessageContext.parseFrom(raftpb.getContext()).toBuilder();
+            context.getChunkRequestBuilder().setMaxBytes(request.maxBytes());
+            return raftpb.toBuilder().setContext(context.build().toByteString()).build();
         }
         if (message instanceof NodeMessage.Departure departure) {
             Forwarded context = Forwarded.newBuilder()
@@ -144,7 +154,17 @@ final class ReplicaMessages {
                     context.getCount(),
                     context.getError());
         }
+        if (type == MessageType.MsgSnap) {
+            return SnapshotMessages.read(raftpb, mapping);
+        }
         RaftMessage message = mapping.read(raftpb);
+        if (message instanceof InstallSnapshotResponse request) {
+            return new NodeMessage.ChunkRequest(
+                    request,
+                    MessageContext.parseFrom(raftpb.getContext())
+                            .getChunkRequest()
+                            .getMaxBytes());
+        }
         if (message instanceof AppendEntriesRequest append
                 && append.getLogEntries().isEmpty()) {
             return new NodeMessage.Heartbeat(

@@ -30,4 +30,10 @@ final class ReplicaProblems {
             host.setProblem(group, String.join(". ", problems.values()));
         }
     }
+
+    synchronized void clear() {
+        for (Problem kind : Problem.values()) {
+            set(kind, null);
+        }
+    }
 }

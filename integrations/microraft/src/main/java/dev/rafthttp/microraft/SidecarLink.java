@@ -14,8 +14,8 @@ import java.time.Duration;
 @SuppressWarnings("FutureReturnValueIgnored") // The client logs rejected peers, and repeats changes after reconnecting.
 record SidecarLink(SidecarClient transport) implements ManagedLink {
     static SidecarLink of(SidecarClient.Builder builder, LinkOptions.Owner owner) {
-        SidecarClient client = builder.snapshotHandler((snapshot, data, size) ->
-                        new Envelope(snapshot.peer(), snapshot.group(), ChunkUploads.join(snapshot.message(), data)))
+        SidecarClient client = builder.snapshotHandler((snapshot, data, size) -> new Envelope(
+                        snapshot.peer(), snapshot.group(), SnapshotMessages.join(snapshot.message(), data, size)))
                 .listener(new SidecarListener() {
                     @Override
                     public void onDraining(Duration grace) {

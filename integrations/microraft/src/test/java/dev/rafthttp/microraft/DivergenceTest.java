@@ -319,6 +319,7 @@ class DivergenceTest extends Simulation {
     @ValueSource(booleans = {false, true})
     void shouldTakeAllChunksFromOneMemberWhenLeaderDies(boolean fromFollowers) {
         cluster = new SimulatedCluster(5);
+        sendOneChunkAtATime();
         cluster.config = RaftConfig.newBuilder()
                 .setCommitCountToTakeSnapshot(100)
                 .setTransferSnapshotsFromFollowersEnabled(fromFollowers)
@@ -349,6 +350,7 @@ class DivergenceTest extends Simulation {
 
     @Test
     void shouldKeepOwnSnapshotWhenPartOfLeadersAtSameIndexHadArrived() {
+        sendOneChunkAtATime();
         snapshotEvery(20);
         Member leader = cluster.start();
         Member slow = cluster.followers().get(0);

@@ -66,6 +66,8 @@ class LinearizabilityTest extends Simulation {
         cluster.hasLanesOfGroups = cluster.random.nextBoolean();
         if (cluster.random.nextInt(4) == 0) {
             removeDigests();
+        } else if (cluster.random.nextBoolean()) {
+            sendOneChunkAtATime();
         }
         links = new SimulatedLinks(cluster, cluster.random.nextInt(4) > 0);
         lastId = voters;

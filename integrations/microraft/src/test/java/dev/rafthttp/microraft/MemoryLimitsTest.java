@@ -7,7 +7,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import io.microraft.MembershipChangeMode;
 import io.microraft.Ordered;
-import io.microraft.RaftConfig;
 import io.microraft.exception.CannotReplicateException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -78,84 +77,6 @@ class MemoryLimitsTest extends Simulation {
         assertThat(cluster.await(follower.node().waitFor(301, SimulatedCluster.TIMEOUT)))
                 .isCompleted();
         assertThat(follower.state.installs).isOne();
-    }
-
-    @Test
-    void shouldFinishTransferWhenNewSnapshotsAreTakenMeanwhile() {
-        snapshotEvery(20);
-        stateChunks = 200;
-        Member leader = cluster.start();
-        long id = cluster.followers().get(0).id;
-        cluster.member(id).kill();
-        leader.writeAll("w", 50);
-
-        Member returning = cluster.start(id);
-        leader.writeAll("w", 600);
-
-        assertThat(returning.member.isCaughtUp()).isTrue();
-        assertThat(returning.state.installs).isOne();
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void shouldCatchUpWhenEachRoundTripWritesMoreThanOneChunk(boolean tracksRequests) {
-        cluster.config = RaftConfig.newBuilder()
-                .setTransferSnapshotsFromFollowersEnabled(tracksRequests)
-                .build();
-        stateChunks = 100;
-        Member returning = startFollowerThatNeedsSnapshot(5_000);
-        Member leader = leading();
-
-        for (int round = 0; round < 300 && !returning.member.isCaughtUp(); round++) {
-            cluster.await(CompletableFuture.allOf(leader.write(VALUE), leader.write(VALUE), leader.write(VALUE)))
-                    .join();
-        }
-
-        assertThat(returning.member.isCaughtUp()).isTrue();
-        assertThat(returning.state.installs).isOne();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"5000, true, 20, 27", "5000, false, 20, 27", "200000, true, 1, 1"})
-    void shouldSendChunksOnceAndAheadOnlyWithinWindowOfQuickLink(
-            long delayMicros, boolean isLossReported, int least, int most) {
-        stateChunks = 200;
-        Member returning = startFollowerThatNeedsSnapshot(delayMicros);
-        cluster.runUntil(() -> chunksSent() > 150);
-
-        int before = chunksSent();
-        cluster.losing = message -> message.getTo() == returning.id;
-        cluster.runFor(Duration.ofNanos(3000 * delayMicros));
-        int lost = chunksSent() - before;
-        cluster.losing = message -> false;
-        if (isLossReported) {
-            leading().reportUnreachable(returning);
-        }
-
-        // One timeout at most, and not one for each lost chunk.
-        assertThat(cluster.runUntil(returning.member::isCaughtUp))
-                .isLessThan(Duration.ofSeconds(2).plusNanos(200_000 * delayMicros));
-        assertThat(lost).isBetween(least, most);
-        assertThat(chunksSent()).isEqualTo(stateChunks + lost);
-    }
-
-    private Member startFollowerThatNeedsSnapshot(long delayMicros) {
-        Member leader = cluster.start();
-        long id = cluster.followers().get(0).id;
-        cluster.member(id).kill();
-        leader.writeAll(VALUE, 150);
-        cluster.delayMicros = message -> delayMicros;
-        return cluster.start(id);
-    }
-
-    private Member leading() {
-        return cluster.members().stream().filter(Member::leads).findAny().orElseThrow();
-    }
-
-    private int chunksSent() {
-        return (int) cluster.sent(MessageType.MsgSnap).stream()
-                .filter(message -> !message.getSnapshot().getData().isEmpty())
-                .count();
     }
 
     @Test

@@ -66,4 +66,19 @@ abstract class Simulation {
                                 .toByteString())
                         .build();
     }
+
+    /** Makes every follower request a snapshot like one of version 0.3.0. */
+    void sendOneChunkAtATime() {
+        cluster.rewriting = message -> {
+            if (message.getType() != MessageType.MsgAppResp
+                    || !contextOf(message).hasChunkRequest()) {
+                return message;
+            }
+            MessageContext.Builder context = contextOf(message).toBuilder();
+            context.getChunkRequestBuilder().clearMaxBytes();
+            return message.toBuilder()
+                    .setContext(context.build().toByteString())
+                    .build();
+        };
+    }
 }

@@ -115,7 +115,7 @@ final class Founders {
         return isAdmitted;
     }
 
-    /** Must be called when the node has found a leader, or terminates. */
+    /** Must be called when the node has found a leader. */
     void clearProblem() {
         awaited.clear();
         hasMetOtherFounders = false;

@@ -15,6 +15,9 @@ public final class HeapBudget {
     /** Enough for 200 MB/s at a round trip of 40 ms, and within the transport's queue for one peer. */
     private static final long MAX_WINDOW_BYTES = 8 << 20;
 
+    /** The round trips between two runs then matter little, also on a long link. */
+    private static final long MAX_RUN_BYTES = 32 << 20;
+
     private final long heapBytes;
     private final AtomicInteger replicas = new AtomicInteger();
     private final AtomicLong pendingBytes = new AtomicLong();
@@ -43,6 +46,11 @@ public final class HeapBudget {
         /** Returns how much may be in flight to one follower, and how much may wait for the replica's thread. */
         long windowBytes() {
             return Math.max(MIN_WINDOW_BYTES, Math.min(MAX_WINDOW_BYTES, logBytes() / 4));
+        }
+
+        /** Returns how much of a snapshot may arrive at once. It waits in a file, and then for the replica's thread. */
+        long runBytes() {
+            return Math.min(MAX_RUN_BYTES, heapBytes / 16);
         }
 
         /**

@@ -2,7 +2,6 @@ package dev.rafthttp.microraft.internal.node;
 
 import dev.rafthttp.RaftCallback;
 import io.microraft.model.message.AppendEntriesRequest;
-import io.microraft.model.message.InstallSnapshotRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -48,9 +47,8 @@ final class Inbox {
     }
 
     private AtomicLong counterOf(NodeMessage message) {
-        if (message instanceof NodeMessage.Plain plain
-                && (plain.message() instanceof AppendEntriesRequest
-                        || plain.message() instanceof InstallSnapshotRequest)) {
+        if (message instanceof NodeMessage.Snapshot
+                || (message instanceof NodeMessage.Plain plain && plain.message() instanceof AppendEntriesRequest)) {
             return entries;
         }
         return message instanceof NodeMessage.Request request

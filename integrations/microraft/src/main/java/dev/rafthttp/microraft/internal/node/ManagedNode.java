@@ -14,6 +14,7 @@ import io.microraft.lifecycle.RaftNodeLifecycleAware;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.InstallSnapshotRequest;
+import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.PreVoteRequest;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.persistence.RaftStore;
@@ -307,6 +308,7 @@ public final class ManagedNode {
                 ManagedNode.this.send(target, new NodeMessage.Rejection(rejection, hintFor(rejection)));
             } else if (!(message instanceof AppendEntriesRequest
                     || message instanceof InstallSnapshotRequest
+                    || message instanceof InstallSnapshotResponse
                     || message instanceof PreVoteRequest)) {
                 ManagedNode.this.send(target, new NodeMessage.Plain(message));
             }

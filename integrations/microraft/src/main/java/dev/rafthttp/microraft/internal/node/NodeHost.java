@@ -5,6 +5,7 @@ import io.microraft.report.RaftNodeReport;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** What a {@link ManagedNode} needs from its member. Thread-safe, and no method blocks. */
@@ -29,21 +30,26 @@ public interface NodeHost {
     enum Problem {
         CODEC,
         FOUNDERS,
-        SILENT_FOLLOWERS
+        SILENT_FOLLOWERS,
+        SNAPSHOT
     }
 
     Shared shared();
 
-    /** Sends a message, or drops it. Called on the node's executor, and never throws. */
-    void send(RaftEndpoint target, NodeMessage message);
+    /**
+     * Sends a message, or drops it. Never throws.
+     *
+     * @return a stage that is incomplete while the message is being uploaded
+     */
+    CompletionStage<?> send(RaftEndpoint target, NodeMessage message);
 
     /** Returns the size limit for a message to a replica, which is a lower bound while {@link #knowsLimits} is false. */
     long maxMessageBytes(RaftEndpoint target);
 
     boolean knowsLimits();
 
-    /** Returns the size up to which several snapshot chunks may be in flight to a replica. Uploads go one at a time. */
-    long maxChunkAheadBytes(RaftEndpoint target);
+    /** Returns whether a run of a snapshot's chunks may exceed the message size limit. */
+    boolean canUpload();
 
     /** Returns whether the link has reported a replica's member as unreachable within the given time. */
     boolean wasUnreachable(RaftEndpoint replica, long nanos);

@@ -3,6 +3,8 @@ package dev.rafthttp.microraft.internal.node;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.InstallSnapshotRequest;
+import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.RaftMessage;
 import java.util.List;
 
@@ -25,6 +27,18 @@ public sealed interface NodeMessage {
      *     follower verifies the next append too
      */
     record Rejection(AppendEntriesFailureResponse message, long hint) implements NodeMessage {}
+
+    /**
+     * The offer of a snapshot, with some of its consecutive chunks or with none.
+     *
+     * @param offer has no chunk of its own
+     * @param isRun false for the format of version 0.3.0, which has at most one chunk
+     */
+    record Snapshot(InstallSnapshotRequest offer, int firstChunk, List<Payload> chunks, boolean isRun)
+            implements NodeMessage {}
+
+    /** @param maxBytes the size of the run that the follower accepts, or 0 if it has version 0.3.0 */
+    record ChunkRequest(InstallSnapshotResponse message, long maxBytes) implements NodeMessage {}
 
     /** Asks the leader of a term to append operations, or for a read index if there are none. */
     record Request(RaftEndpoint sender, int term, long id, List<Payload> operations) implements NodeMessage {}

@@ -2,14 +2,9 @@ package dev.rafthttp.microraft.internal.node;
 
 import io.microraft.RaftEndpoint;
 import io.microraft.impl.handler.AppendEntriesRequestHandler;
-import io.microraft.impl.handler.InstallSnapshotRequestHandler;
 import io.microraft.impl.handler.TriggerLeaderElectionHandler;
-import io.microraft.impl.log.SnapshotChunkCollector;
-import io.microraft.impl.state.RaftState;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
-import io.microraft.model.message.InstallSnapshotRequest;
-import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.PreVoteRequest;
 import io.microraft.model.message.PreVoteResponse;
 import io.microraft.model.message.RaftMessage;
@@ -18,7 +13,6 @@ import io.microraft.model.message.VoteRequest;
 import io.microraft.model.message.VoteResponse;
 import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
-import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -45,6 +39,7 @@ final class NodeParts {
     private final NodeHost host;
     private final Founders founders;
     private final SilentFollowers silent;
+    private final SnapshotReception reception;
 
     /** Whether a call has timed out since the last pass. Set on any thread. */
     private final AtomicBoolean hasTimeouts = new AtomicBoolean();
@@ -71,6 +66,7 @@ final class NodeParts {
         transfer = new LeadershipTransfer(loop, host, replication, outbox);
         handover = new Handover(loop, host, replication, transfer);
         changes = new MembershipChanges(loop, replication);
+        reception = new SnapshotReception(loop, budget, outbox);
         silent = new SilentFollowers(loop, host, replication);
         catchUp = new CatchUp(loop, leader, replication);
         // Each has its own, so that refused writes do not make the reads wait.
@@ -137,6 +133,11 @@ final class NodeParts {
             } else {
                 writes.onRequest(request);
             }
+        } else if (message instanceof NodeMessage.Snapshot snapshot) {
+            catchUp.onOffer(snapshot.offer());
+            reception.handle(snapshot);
+        } else if (message instanceof NodeMessage.ChunkRequest request) {
+            replication.onChunkRequest(request);
         } else if (message instanceof NodeMessage.Departure departure) {
             writes.onDeparture(departure);
         } else if (message instanceof NodeMessage.Reply reply && !writes.onReply(reply) && !handover.onReply(reply)) {
@@ -150,10 +151,6 @@ final class NodeParts {
             handleAppend(append);
         } else if (message instanceof AppendEntriesSuccessResponse response) {
             replication.onAccepted(response);
-        } else if (message instanceof InstallSnapshotRequest snapshot) {
-            handleSnapshot(snapshot);
-        } else if (message instanceof InstallSnapshotResponse request) {
-            replication.onChunkRequest(request);
         } else if (message instanceof PreVoteRequest request) {
             // A follower that campaigns has restarted or was misled by a report, so it should hear from its leader.
             replication.forEach(request.getSender()::equals, Progress::contactNow);
@@ -182,23 +179,6 @@ final class NodeParts {
         }
     }
 
-    /**
-     * A leader names only itself as the source, because two members may cut the same state differently. MicroRaft
-     * discards what it has collected when the term changes, so all chunks of a snapshot come from one member.
-     */
-    private void handleSnapshot(InstallSnapshotRequest snapshot) {
-        if (snapshot.getTerm() >= loop.state().term()) {
-            catchUp.onOffer(snapshot);
-            SnapshotChunkCollector collector = loop.state().snapshotChunkCollector();
-            if (collector != null && snapshot.getSnapshotChunk() == null) {
-                // A repeated offer means that a request or a chunk was lost. Changing the sources makes MicroRaft
-                // forget that request, and repeat it now.
-                collector.updateSnapshottedMembers(List.of(loop.state().localEndpoint()));
-            }
-        }
-        new InstallSnapshotRequestHandler(loop.raft(), snapshot).run();
-    }
-
     void onHeartbeatDue() {
         replication.forEach(Progress::onHeartbeatDue);
         silent.onHeartbeatDue();
@@ -212,31 +192,16 @@ final class NodeParts {
 
     void onDown(Predicate<RaftEndpoint> replicas) {
         onUnreachable(replicas);
+        replication.forEach(replicas, Progress::onDown);
         elections.onDown(replicas);
         transfer.onDown(replicas);
         handover.onDown(replicas);
     }
 
     void beforeSnapshot() throws IOException {
-        discardOvertakenChunks();
+        reception.discardIfOvertaken();
         log.sync();
-        replication.forEach(Progress::abandonTransferIfTooOld);
         log.releaseSnapshot();
-    }
-
-    /**
-     * Deletes what has arrived of a snapshot that the node has since reached by entries. MicroRaft would do so only at
-     * the next offer, and would then delete the node's own snapshot of that index.
-     */
-    private void discardOvertakenChunks() throws IOException {
-        RaftState state = loop.state();
-        SnapshotChunkCollector collector = state.snapshotChunkCollector();
-        if (collector != null && collector.getSnapshotIndex() <= state.lastApplied()) {
-            state.snapshotChunkCollector(null);
-            if (!collector.getChunks().isEmpty()) {
-                state.store().deleteSnapshotChunks(collector.getSnapshotIndex(), collector.getChunkCount());
-            }
-        }
     }
 
     void onTermination(boolean hasFailed) {
@@ -247,8 +212,6 @@ final class NodeParts {
         // therefore leave a node that has failed, or whose store has.
         NodeMessage resignation = elections.preVoteRequest();
         replication.lastFollowers().forEach(follower -> host.send(follower, resignation));
-        founders.clearProblem();
-        silent.onTermination();
         handover.finish();
         changes.onTermination();
         rounds.onTermination();

@@ -2,13 +2,11 @@ package dev.rafthttp.microraft.internal.node;
 
 import io.microraft.RaftEndpoint;
 import io.microraft.model.log.LogEntry;
-import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.log.SnapshotEntry;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what a leader sends to one follower, like the class of the same name in etcd's Raft. Confined to the node's
@@ -26,7 +24,7 @@ final class Progress {
         RECOVER,
         /** Appends are sent ahead of the responses, within a window. */
         REPLICATE,
-        /** The entries that the follower needs are gone. It is offered a snapshot, and requests its chunks. */
+        /** The entries that the follower needs are gone. It is offered a snapshot, and requests runs of its chunks. */
         SNAPSHOT
     }
 
@@ -34,7 +32,7 @@ final class Progress {
     static final long HEARTBEAT = -1;
 
     /** A larger append would keep the follower from working on it while the rest is still in transit. */
-    private static final long MAX_APPEND_BYTES = 2 << 20;
+    static final long MAX_APPEND_BYTES = 2 << 20;
 
     /** The messages that are spread over one round trip. Each append may cost both sides a sync. */
     private static final int PER_ROUND_TRIP = 16;
@@ -63,6 +61,7 @@ final class Progress {
     private final RaftEndpoint follower;
     private final Leader leader;
     private final RetainedLog log;
+    private final SnapshotTransfer transfer;
     private final Queue<Append> inFlight = new ArrayDeque<>();
 
     private State state = State.PROBE;
@@ -109,9 +108,6 @@ final class Progress {
     private long lastRoundNanos;
     private long roundResponseNanos;
 
-    /** The snapshot whose chunks the follower has begun to request. It may outlive the node's own. */
-    private @Nullable SnapshotTransfer transfer;
-
     private record Append(long previous, long last, long bytes, long sentNanos) {}
 
     private record Round(long number, long sentNanos) {}
@@ -131,24 +127,18 @@ final class Progress {
 
         long windowBytes();
 
-        long maxChunkAheadBytes(RaftEndpoint follower);
-
-        SnapshotEntry snapshot();
-
         /** Returns the entries for one append, which are at least one. */
         List<LogEntry> entries(RaftEndpoint follower, long previous, long maxBytes);
 
         void sendAppend(RaftEndpoint follower, long previous, List<LogEntry> entries, long number);
-
-        /** Sends a chunk of a snapshot, or offers the snapshot if the chunk is null. */
-        void sendSnapshot(RaftEndpoint follower, SnapshotEntry snapshot, @Nullable SnapshotChunk chunk, long number);
     }
 
     /** @param guess the entry that the follower presumably has last */
-    Progress(RaftEndpoint follower, Leader leader, RetainedLog log, long guess) {
+    Progress(RaftEndpoint follower, Leader leader, RetainedLog log, SnapshotTransfer transfer, long guess) {
         this.follower = follower;
         this.leader = leader;
         this.log = log;
+        this.transfer = transfer;
         sent = guess;
         nextCommitNanos = leader.now();
     }
@@ -177,8 +167,9 @@ final class Progress {
 
     /** Returns the index after which the log should be kept for this follower. */
     long neededAfter() {
-        if (transfer != null) {
-            return transfer.index();
+        SnapshotEntry snapshot = transfer.snapshot();
+        if (snapshot != null) {
+            return snapshot.getIndex();
         }
         return isResponsive && state != State.SNAPSHOT ? match : Long.MAX_VALUE;
     }
@@ -189,9 +180,7 @@ final class Progress {
         if (isWaiting && now - deadline >= 0) {
             onTimeout();
         }
-        if (transfer != null && transfer.index() != leader.snapshot().getIndex()) {
-            abandonTransferIfTooOld();
-        }
+        transfer.abandonIfTooCostly(isSilent());
         if (sent < log.baseIndex() && isResponsive && state != State.SNAPSHOT && isFreeToSend()) {
             enter(State.SNAPSHOT);
         }
@@ -217,7 +206,7 @@ final class Progress {
     private void sendOne(long now) {
         long timeout = leader.heartbeatPeriodNanos();
         if (state == State.SNAPSHOT) {
-            leader.sendSnapshot(follower, transfer == null ? leader.snapshot() : transfer.snapshot(), null, number);
+            transfer.offer();
         } else if (state == State.PROBE) {
             // Every follower accepts the previous index 0, and responds with its commit index.
             sendEmpty(sent < log.baseIndex() ? 0 : sent, number, now);
@@ -337,9 +326,6 @@ final class Progress {
         unansweredProbes = 0;
         inFlight.clear();
         inFlightBytes = 0;
-        if (transfer != null) {
-            transfer.restart();
-        }
     }
 
     /** Gives up the appends in flight. */
@@ -355,8 +341,6 @@ final class Progress {
         if (state == State.RECOVER || state == State.REPLICATE) {
             losses++;
             restart(State.PROBE);
-        } else if (transfer != null) {
-            transfer.restart();
         }
         isResponsive &= state == State.SNAPSHOT;
         isWaiting = false;
@@ -413,13 +397,11 @@ final class Progress {
         if (hasAdvanced || match == log.lastIndex()) {
             losses = 0;
         }
-        if (transfer != null && match >= transfer.index()) {
-            transfer = null;
-        }
+        transfer.onAccepted(match);
         if (state == State.REPLICATE) {
             onAcceptedSteadily(index, flowControlNumber);
         } else if (state == State.SNAPSHOT) {
-            if (match >= log.baseIndex() || (hasAdvanced && transfer == null)) {
+            if (match >= log.baseIndex() || (hasAdvanced && transfer.snapshot() == null)) {
                 restart(State.REPLICATE);
             }
         } else if (flowControlNumber == number) {
@@ -480,27 +462,14 @@ final class Progress {
         }
     }
 
-    void onChunkRequest(long snapshotIndex, int chunkIndex) {
-        if (state != State.SNAPSHOT) {
-            return;
+    void onChunkRequest(NodeMessage.ChunkRequest request) {
+        if (state == State.SNAPSHOT) {
+            await(leader.now() + leader.heartbeatPeriodNanos());
+            isWaiting = transfer.onRequest(request);
         }
-        if (transfer == null && snapshotIndex == leader.snapshot().getIndex()) {
-            transfer = new SnapshotTransfer(log.copyOfSnapshot());
-        }
-        if (transfer == null || snapshotIndex != transfer.index()) {
-            isWaiting = false;
-            return;
-        }
-        SnapshotEntry snapshot = transfer.snapshot();
-        transfer.onRequest(chunkIndex, leader.now(), leader.windowBytes(), leader.maxChunkAheadBytes(follower))
-                .forEach(chunk -> leader.sendSnapshot(follower, snapshot, chunk, number));
-        await(leader.now() + leader.heartbeatPeriodNanos());
     }
 
-    /** A transfer continues past newer snapshots while memory allows, because it might otherwise never finish. */
-    void abandonTransferIfTooOld() {
-        if (transfer != null && !log.hasRoomForSnapshotAt(transfer.index())) {
-            transfer = null;
-        }
+    void onDown() {
+        transfer.onDown();
     }
 }

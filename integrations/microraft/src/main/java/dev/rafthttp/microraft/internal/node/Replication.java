@@ -8,12 +8,10 @@ import io.microraft.impl.state.RaftGroupMembersState;
 import io.microraft.impl.state.RaftState;
 import io.microraft.impl.task.FlushTask;
 import io.microraft.model.log.LogEntry;
-import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.log.SnapshotEntry;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
-import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.RaftMessage;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -49,7 +47,7 @@ final class Replication implements Progress.Leader {
     private int term;
     private long round;
 
-    private record Follower(FollowerState state, Progress progress) {}
+    private record Follower(FollowerState state, Progress progress, SnapshotTransfer transfer) {}
 
     Replication(
             NodeLoop loop,
@@ -90,7 +88,10 @@ final class Replication implements Progress.Leader {
                         if (!follower.isRequestBackoffSet()) {
                             follower.setRequestBackoff(1, 1);
                         }
-                        return new Follower(follower, new Progress(added, this, log, follower.nextIndex() - 1));
+                        SnapshotTransfer transfer =
+                                new SnapshotTransfer(added, loop, host, log, this::snapshotInTransfer);
+                        return new Follower(
+                                follower, new Progress(added, this, log, transfer, follower.nextIndex() - 1), transfer);
                     }));
         }
         return current != null;
@@ -100,9 +101,12 @@ final class Replication implements Progress.Leader {
     void send() {
         LeaderState leader = leadership;
         boolean needsSync = state.logReplicationQuorumSize() == 1;
+        String problem = null;
         for (Follower follower : followers.values()) {
             needsSync |= follower.progress.send();
+            problem = problem == null ? follower.transfer.problem() : problem;
         }
+        host.setProblem(NodeHost.Problem.SNAPSHOT, problem);
         if (needsSync && leader != null && leader.flushedLogIndex() < log.lastIndex()) {
             new FlushTask(raft).run();
             loop.requestPass();
@@ -170,11 +174,19 @@ final class Replication implements Progress.Leader {
         }
     }
 
-    void onChunkRequest(InstallSnapshotResponse request) {
-        Follower follower = responder(request, request.getQuerySequenceNumber());
+    void onChunkRequest(NodeMessage.ChunkRequest request) {
+        Follower follower = responder(request.message(), request.message().getQuerySequenceNumber());
         if (follower != null) {
-            follower.progress.onChunkRequest(request.getSnapshotIndex(), request.getRequestedSnapshotChunkIndex());
+            follower.progress.onChunkRequest(request);
         }
+    }
+
+    private @Nullable SnapshotEntry snapshotInTransfer() {
+        return followers.values().stream()
+                .map(follower -> follower.transfer.snapshot())
+                .filter(Objects::nonNull)
+                .findAny()
+                .orElse(null);
     }
 
     /** Records a response, and returns its sender unless it is stale. */
@@ -259,16 +271,6 @@ final class Replication implements Progress.Leader {
     }
 
     @Override
-    public long maxChunkAheadBytes(RaftEndpoint follower) {
-        return host.maxChunkAheadBytes(follower);
-    }
-
-    @Override
-    public SnapshotEntry snapshot() {
-        return state.log().snapshotEntry();
-    }
-
-    @Override
     public List<LogEntry> entries(RaftEndpoint follower, long previous, long maxBytes) {
         return log.entriesAfter(
                 previous,
@@ -296,26 +298,5 @@ final class Replication implements Progress.Leader {
                 entries.isEmpty()
                         ? new NodeMessage.Heartbeat(append, number > 0 ? foundersDigest : Founders.NO_DIGEST)
                         : new NodeMessage.Plain(append));
-    }
-
-    @Override
-    public void sendSnapshot(
-            RaftEndpoint follower, SnapshotEntry snapshot, @Nullable SnapshotChunk chunk, long number) {
-        outbox.accept(
-                follower,
-                new NodeMessage.Plain(Models.FACTORY
-                        .createInstallSnapshotRequestBuilder()
-                        .setGroupId(raft.getGroupId())
-                        .setSender(raft.getLocalEndpoint())
-                        .setTerm(term)
-                        .setSenderLeader(true)
-                        .setSnapshotTerm(snapshot.getTerm())
-                        .setSnapshotIndex(snapshot.getIndex())
-                        .setTotalSnapshotChunkCount(snapshot.getSnapshotChunkCount())
-                        .setSnapshotChunk(chunk)
-                        .setSnapshottedMembers(List.of(raft.getLocalEndpoint()))
-                        .setGroupMembersView(snapshot.getGroupMembersView())
-                        .setFlowControlSequenceNumber(number)
-                        .build()));
     }
 }

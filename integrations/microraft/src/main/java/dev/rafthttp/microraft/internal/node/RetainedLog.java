@@ -139,9 +139,9 @@ final class RetainedLog {
         Models.chunksOf(log.snapshotEntry()).clear();
     }
 
-    /** Returns whether there is room for an outdated snapshot, in addition to the entries after it. */
-    boolean hasRoomForSnapshotAt(long index) {
-        return index >= baseIndex() && bytesBetween(index, loop.state().lastApplied()) <= budget.logBytes();
+    /** Returns how much of the applied log may be kept for followers. */
+    long maxBytes() {
+        return budget.logBytes() + snapshotBytes;
     }
 
     /**
@@ -159,9 +159,8 @@ final class RetainedLog {
                     .sum();
         }
         long applied = loop.state().lastApplied();
-        long maxBytes = budget.logBytes() + snapshotBytes;
         while (baseIndex() < snapshotIndex
-                && (bytesBetween(baseIndex(), applied) > maxBytes
+                && (bytesBetween(baseIndex(), applied) > maxBytes()
                         || (baseIndex() < neededAfter && !log.containsLogEntry(baseIndex() + 1)))) {
             slots.set(head++, null);
             release(slots.get(head));

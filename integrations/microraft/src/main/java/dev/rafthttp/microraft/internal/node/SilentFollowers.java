@@ -65,10 +65,6 @@ final class SilentFollowers {
                 .toList();
     }
 
-    void onTermination() {
-        show(List.of());
-    }
-
     private void show(List<RaftEndpoint> silent) {
         if (silent.equals(shown)) {
             return;

@@ -1,80 +1,177 @@
 package dev.rafthttp.microraft.internal.node;
 
+import io.microraft.RaftEndpoint;
 import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.log.SnapshotEntry;
+import io.microraft.model.message.InstallSnapshotRequest;
+import io.microraft.model.message.InstallSnapshotResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the chunks of a snapshot that a leader sends to one follower. The follower requests one chunk for each round
- * trip, so writes could outrun it, and it would never catch up. Chunks are therefore passed to the transport ahead
- * of their requests, up to the window of appends. Confined to the node's executor.
+ * A leader's side of a snapshot transfer to one follower. The leader offers the snapshot, and answers each request with
+ * a run of consecutive chunks. A transfer continues past newer snapshots while the log after it fits in memory, because
+ * it might otherwise never finish. Confined to the node's executor.
  */
 final class SnapshotTransfer {
-    /** Half of the transport's queue for posts, because a restart may send the queued chunks once more. */
-    private static final int MAX_AHEAD = 32;
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfer.class);
 
-    /** On a slower link, chunks that are sent ahead would delay each other until they are taken for lost. */
-    private static final long QUICK_REQUEST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private final RaftEndpoint follower;
+    private final NodeLoop loop;
+    private final NodeHost host;
+    private final RetainedLog log;
 
-    private final SnapshotEntry snapshot;
-    private final List<SnapshotChunk> chunks;
+    /** The snapshot that another follower is receiving, if any. Sharing it limits the outdated snapshots to one. */
+    private final Supplier<@Nullable SnapshotEntry> shared;
 
-    /** The chunks between these two indexes are in flight. */
-    private int requested = -1;
+    /** Held from the first offer, because a newer snapshot may come sooner than the response. */
+    private @Nullable SnapshotEntry snapshot;
 
-    private int next;
+    /** The flow control number of the last offer or run, which the follower copies into its request. */
+    private long number;
 
-    /** How many chunks may follow the requested one. It grows with each quick request. */
-    private int ahead;
+    /** The last run begins with this chunk, and has this number. */
+    private int runStart;
 
-    private long lastRequestNanos;
+    private long runNumber;
+    private boolean hasSentAll;
 
-    SnapshotTransfer(SnapshotEntry snapshot) {
-        this.snapshot = snapshot;
-        chunks = Models.chunksOf(snapshot);
+    /** Updated on any thread. */
+    private final AtomicInteger uploads = new AtomicInteger();
+
+    private @Nullable String problem;
+
+    SnapshotTransfer(
+            RaftEndpoint follower,
+            NodeLoop loop,
+            NodeHost host,
+            RetainedLog log,
+            Supplier<@Nullable SnapshotEntry> shared) {
+        this.follower = follower;
+        this.loop = loop;
+        this.host = host;
+        this.log = log;
+        this.shared = shared;
     }
 
-    SnapshotEntry snapshot() {
+    /** Returns the snapshot that is being sent, which may outlive the node's own. */
+    @Nullable SnapshotEntry snapshot() {
         return snapshot;
     }
 
-    long index() {
-        return snapshot.getIndex();
+    /** Returns why a transfer was abandoned, until the follower has caught up. */
+    @Nullable String problem() {
+        return problem;
     }
 
-    /** Gives up the chunks in flight. */
-    void restart() {
-        requested = -1;
-        next = 0;
-    }
-
-    /**
-     * Returns the chunks to send. The requested one is among them unless it is in flight, and whenever its request is
-     * repeated.
-     *
-     * @param maxChunkBytes the size above which a chunk waits for its request
-     */
-    List<SnapshotChunk> onRequest(int index, long now, long windowBytes, long maxChunkBytes) {
-        List<SnapshotChunk> due = new ArrayList<>();
-        if (index <= requested || index >= next) {
-            due.add(chunks.get(index));
+    /** Makes the follower send or repeat its request. It need not while an upload lasts, however long that is. */
+    void offer() {
+        if (uploads.get() > 0) {
+            return;
         }
-        boolean isQuick = requested >= 0 && index > requested && now - lastRequestNanos < QUICK_REQUEST_NANOS;
-        ahead = isQuick ? Math.min(MAX_AHEAD, ahead + 1) : 0;
-        lastRequestNanos = now;
-        requested = Math.max(requested, index);
-        next = Math.max(next, index + 1);
+        SnapshotEntry current = snapshot;
+        if (current == null) {
+            current = Objects.requireNonNullElseGet(shared.get(), log::copyOfSnapshot);
+            snapshot = current;
+            runStart = 0;
+            runNumber = -1;
+            hasSentAll = false;
+        }
+        host.send(follower, new NodeMessage.Snapshot(nextOffer(current), 0, List.of(), false));
+    }
 
-        long bytes = 0;
-        for (int i = index; i < chunks.size() && i <= index + ahead; i++) {
-            long size = Payload.sizeOf(chunks.get(i).getOperation());
-            bytes += size;
-            if (i == next && size <= maxChunkBytes && bytes <= windowBytes) {
-                due.add(chunks.get(next++));
+    /** Returns false if the request is for another snapshot, so that the follower needs a new offer. */
+    boolean onRequest(NodeMessage.ChunkRequest request) {
+        InstallSnapshotResponse message = request.message();
+        SnapshotEntry current = snapshot;
+        if (current == null || message.getSnapshotIndex() != current.getIndex()) {
+            return false;
+        }
+        // A repeated request shows that a run was lost only if it responds to an offer that has followed that run.
+        int first = message.getRequestedSnapshotChunkIndex();
+        if (first != runStart || message.getFlowControlSequenceNumber() > runNumber) {
+            sendRun(current, first, request.maxBytes());
+        }
+        return true;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The next offer repeats a failed upload.
+    private void sendRun(SnapshotEntry current, int first, long acceptedBytes) {
+        List<SnapshotChunk> chunks = Models.chunksOf(current);
+        // Half of a message leaves room for the members.
+        long room = host.canUpload()
+                ? acceptedBytes
+                : Math.min(acceptedBytes, Math.min(Progress.MAX_APPEND_BYTES, host.maxMessageBytes(follower) / 2));
+        List<Payload> run = new ArrayList<>();
+        for (SnapshotChunk chunk : chunks.subList(first, chunks.size())) {
+            Payload payload = (Payload) chunk.getOperation();
+            room -= payload.size();
+            if (room < 0 && !run.isEmpty()) {
+                break;
             }
+            run.add(payload);
         }
-        return due;
+        InstallSnapshotRequest offer = nextOffer(current);
+        runStart = first;
+        runNumber = number;
+        hasSentAll = first + run.size() == chunks.size();
+        uploads.incrementAndGet();
+        host.send(follower, new NodeMessage.Snapshot(offer, first, run, acceptedBytes > 0))
+                .whenComplete((done, failure) -> uploads.decrementAndGet());
+    }
+
+    /** It names only this node as a source. It claims nothing that is not durable, and so waits for no sync. */
+    private InstallSnapshotRequest nextOffer(SnapshotEntry offered) {
+        return Models.FACTORY
+                .createInstallSnapshotRequestBuilder()
+                .setGroupId(loop.raft().getGroupId())
+                .setSender(loop.state().localEndpoint())
+                .setTerm(loop.state().term())
+                .setSenderLeader(true)
+                .setSnapshotTerm(offered.getTerm())
+                .setSnapshotIndex(offered.getIndex())
+                .setTotalSnapshotChunkCount(offered.getSnapshotChunkCount())
+                .setSnapshottedMembers(List.of(loop.state().localEndpoint()))
+                .setGroupMembersView(offered.getGroupMembersView())
+                .setFlowControlSequenceNumber(++number)
+                .build();
+    }
+
+    /** @param match the last entry that the follower is known to have */
+    void onAccepted(long match) {
+        if (snapshot != null && match >= snapshot.getIndex()) {
+            snapshot = null;
+        }
+        if (match >= loop.state().log().snapshotIndex()) {
+            problem = null;
+        }
+    }
+
+    void onDown() {
+        snapshot = null;
+    }
+
+    /** @param isSilent a follower that has all chunks may be silent because it is installing them */
+    void abandonIfTooCostly(boolean isSilent) {
+        SnapshotEntry current = snapshot;
+        if (current == null || current.getIndex() == loop.state().log().snapshotIndex()) {
+            return;
+        }
+        if (isSilent && !hasSentAll) {
+            onDown();
+        } else if (current.getIndex() < log.baseIndex()) {
+            snapshot = null;
+            problem = loop.name() + " has abandoned its transfer of snapshot " + current.getIndex() + " to replica "
+                    + follower + " at chunk " + runStart + " of " + current.getSnapshotChunkCount()
+                    + ", because the log after it has outgrown its limit of " + log.maxBytes()
+                    + " bytes; the replica catches up only if a snapshot arrives faster than the log grows";
+            LOG.warn("{}", problem);
+        }
     }
 }

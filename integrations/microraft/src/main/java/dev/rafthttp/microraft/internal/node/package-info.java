@@ -17,9 +17,9 @@
  *     <td>It is given {@code Payload}s, which every replica decodes</td><td>Safety</td>
  *     <td>{@code DivergenceTest}</td></tr>
  * <tr><td>Takes the chunks of a snapshot from several members</td>
- *     <td>{@code Replication} offers only the leader's</td><td>Safety</td><td>{@code DivergenceTest}</td></tr>
+ *     <td>{@code SnapshotTransfer} offers only the leader's</td><td>Safety</td><td>{@code DivergenceTest}</td></tr>
  * <tr><td>Deletes its own snapshot in place of an abandoned one with the same index</td>
- *     <td>{@code NodeParts} deletes the abandoned one first</td><td>Safety</td><td>{@code DivergenceTest}</td></tr>
+ *     <td>{@code SnapshotReception} deletes the abandoned one first</td><td>Safety</td><td>{@code DivergenceTest}</td></tr>
  * <tr><td>Restores a log that has a gap, or overwrites the start of one that exceeds its capacity</td>
  *     <td>{@code Restoration} refuses it</td><td>Safety</td><td>{@code ReplicaStorageTest}</td></tr>
  * <tr><td>Commits a term's first entry with half of an even number of voters</td>
@@ -53,6 +53,9 @@
  *     <td>{@code CatchUp} reads its log</td><td>Liveness</td><td>{@code CatchUpTest}</td></tr>
  * <tr><td>Keeps one append in flight, and steps back one entry for each rejection</td>
  *     <td>{@code Progress} builds all of a leader's messages</td><td>Speed</td><td>{@code ReplicationTest}</td></tr>
+ * <tr><td>Transfers one chunk of a snapshot in each round trip, and begins anew at each snapshot</td>
+ *     <td>{@code SnapshotTransfer} and {@code SnapshotReception} move runs of chunks</td><td>Liveness, speed</td>
+ *     <td>{@code SnapshotTransferTest}</td></tr>
  * <tr><td>Keeps one round of reads in flight</td>
  *     <td>{@code ReadRounds} overlaps them</td><td>Speed</td><td>{@code ReadsTest}</td></tr>
  * <tr><td>Accepts requests only at the leader</td>
