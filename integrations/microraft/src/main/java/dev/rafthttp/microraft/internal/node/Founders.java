@@ -126,8 +126,11 @@ final class Founders {
         if (Objects.equals(text, problem)) {
             return;
         }
-        if (text != null && (problem == null || hasMetOtherFounders)) {
+        if (hasMetOtherFounders) {
             LOG.warn("{}", text);
+        } else if (problem == null) {
+            // Founders rarely start at the same moment.
+            LOG.info("{}", text);
         }
         problem = text;
         host.setProblem(NodeHost.Problem.FOUNDERS, text);
