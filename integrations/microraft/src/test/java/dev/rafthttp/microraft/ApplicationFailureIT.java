@@ -77,6 +77,7 @@ class ApplicationFailureIT {
         List<MemberEndpoint> all = List.of(one, endpoint(2), endpoint(3));
         List<MicroRaftGroups> members = all.stream()
                 .map(local -> MicroRaftGroups.builder(CLUSTER, local, all)
+                        .foundWithMajority()
                         .memberOfReplica(
                                 id -> id == local.id().value() ? local.id() : enter("memberOf", new MemberId(id)))
                         .unknownGroups((groups, envelope) ->

@@ -180,7 +180,9 @@ class MicroRaftMemberIT {
         snapshotChunks = IntStream.range(0, 10)
                 .<Object>mapToObj(i -> Integer.toString(i).repeat(i == 5 ? 1 : 600_000))
                 .toList();
-        start(1, 2);
+        start(1, 2, 3);
+        assertReplicatedTo(3);
+        stop(3);
         for (int i = 0; i < 60; i++) {
             onLeader(leader -> leader.replicate("x"));
         }
