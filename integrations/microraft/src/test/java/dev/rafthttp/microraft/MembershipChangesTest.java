@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft;
 
+import dev.rafthttp.testkit.ExpectedErrors;
 import static io.microraft.MembershipChangeMode.ADD_LEARNER;
 import static io.microraft.MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER;
 import static io.microraft.MembershipChangeMode.REMOVE_MEMBER;
@@ -59,6 +60,23 @@ class MembershipChangesTest extends Simulation {
         cluster.losing = SimulatedCluster.touching(learner);
 
         assertRefused(4, ADD_OR_PROMOTE_TO_FOLLOWER, "cannot promote member 4: it did not respond");
+    }
+
+    @Test
+    @ExpectedErrors("is terminating after a fatal failure")
+    void shouldNotPromoteLearnerThatReturnsWithoutItsLog() {
+        found(1);
+        Member learner = cluster.start(2);
+        commit(2, ADD_LEARNER);
+        cluster.leader();
+        cluster.runFor(Duration.ofSeconds(1));
+        learner.kill();
+        cluster.runFor(Duration.ofSeconds(1));
+        cluster.wipe(2);
+
+        cluster.start(2);
+
+        assertRefused(2, ADD_OR_PROMOTE_TO_FOLLOWER, "[2] did not respond");
     }
 
     @Test

@@ -86,6 +86,7 @@ final class Progress {
     private int losses;
 
     private boolean isResponsive;
+    private boolean hasLostLog;
     private boolean isHeartbeatDue;
     private boolean hasSentAny;
     private long inFlightBytes;
@@ -147,8 +148,9 @@ final class Progress {
         return match;
     }
 
+    /** A follower that has lost its log confirms nothing, because it stops at the next heartbeat. */
     long confirmedRound() {
-        return confirmedRound;
+        return hasLostLog ? 0 : confirmedRound;
     }
 
     /** Returns whether the follower has responded since the last report or timeout, and is not silent. */
@@ -393,6 +395,7 @@ final class Progress {
     /** @param index an entry that the follower shares with the leader, and has stored */
     void onAccepted(long index, long flowControlNumber) {
         boolean hasAdvanced = index > match;
+        hasLostLog &= index < match;
         match = Math.max(match, index);
         if (hasAdvanced || match == log.lastIndex()) {
             losses = 0;
@@ -453,6 +456,7 @@ final class Progress {
         isResponsive = true;
         if (previous <= match) {
             // The follower has lost its log, and with it its votes, so it must stop. A heartbeat shows it that.
+            hasLostLog = true;
             isHeartbeatDue = true;
         } else if (state == State.PROBE) {
             sent = Math.max(match, hint > 0 ? Math.min(hint, previous - 1) : previous - 1);
