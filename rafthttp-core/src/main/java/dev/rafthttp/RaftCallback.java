@@ -106,8 +106,8 @@ public interface RaftCallback {
      * <p>Called once for each outage, which ends when the peer responds or a message from it arrives. A peer that has
      * never been heard from is not reported, and neither is a full queue or a stream that reopens at once.
      *
-     * <p>A peer whose messages still arrive is reported too, once this member has been unable to reach it for the
-     * unreachable timeout. That outage ends only when the peer responds.
+     * <p>A peer whose messages still arrive is reported too, each time that this member has been unable to reach it
+     * for the unreachable timeout.
      *
      * <p>The call follows the messages that the peer's streams have delivered so far, and the completion of their
      * stages, except for ungrouped proposals. It precedes the messages of the peer's next process. If only the node

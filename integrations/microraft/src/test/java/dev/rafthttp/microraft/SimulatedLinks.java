@@ -72,7 +72,7 @@ final class SimulatedLinks {
         cluster.schedule(this::tick, TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS));
     }
 
-    /** A peer is down after one timeout if it is silent too, and otherwise after two. */
+    /** A peer is down after one timeout if it is silent too, and otherwise after each further one. */
     private void report(Member from, Member to) {
         Link link = link(from.id, to.id);
         link.cutTicks = link.isCut ? link.cutTicks + 1 : 0;
@@ -80,7 +80,10 @@ final class SimulatedLinks {
         if (link.cutTicks >= TIMEOUT_TICKS && link.cutTicks % 4 == TIMEOUT_TICKS % 4) {
             from.reportUnreachable(to);
         }
-        if (!link.isReportedDown && link.cutTicks >= (link(to.id, from.id).isCut ? 1 : 2) * TIMEOUT_TICKS) {
+        boolean isDue = link(to.id, from.id).isCut
+                ? !link.isReportedDown && link.cutTicks >= TIMEOUT_TICKS
+                : link.cutTicks > TIMEOUT_TICKS && link.cutTicks % TIMEOUT_TICKS == 0;
+        if (isDue) {
             link.isReportedDown = true;
             from.reportDown(to);
         }

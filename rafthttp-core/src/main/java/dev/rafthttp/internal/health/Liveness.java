@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link PeerHealth} that decides when {@link RaftCallback#reportDown} is due. {@link PeerState} describes
  * whether this member can reach the peer, but Raft needs to know whether the peer's node can still take part.
  *
- * <p>Thread-safe. A method that returns a boolean returns whether an outage has just begun.
+ * <p>Thread-safe. A method that returns a boolean returns whether a report is due.
  */
 final class Liveness {
     /**
@@ -42,11 +42,8 @@ final class Liveness {
 
     @GuardedBy("this") private long heardNanos;
 
-    /** The last tick at which this member could reach the peer, or did not hear from it either. */
+    /** The last tick at which this member could reach the peer, did not hear from it, or reported it. */
     @GuardedBy("this") private long notOneWayNanos;
-
-    /** Whether a report has said, since the peer last responded, that it is heard but cannot be reached. */
-    @GuardedBy("this") private boolean isOneWayReported;
 
     @GuardedBy("this") private long messages;
 
@@ -65,7 +62,6 @@ final class Liveness {
     /** Records that the peer's node has responded, which ends an outage. */
     synchronized void reached() {
         isDown = false;
-        isOneWayReported = false;
         failedDials = 0;
         heardNanos = clock.nanoTime();
     }
@@ -135,10 +131,13 @@ final class Liveness {
         if (isDown || !isUnreachable) {
             notOneWayNanos = nowNanos;
         }
-        // A leader that nobody can reach commits nothing, but its messages would keep it in office.
-        boolean begins = !isOneWayReported && nowNanos - notOneWayNanos >= timeoutNanos;
-        isOneWayReported |= begins;
-        return begins;
+        // A leader that nobody can reach commits nothing, but its messages would keep it in office. The report is
+        // repeated, because each of those messages ends an outage, and the peer may become a leader only later.
+        boolean isDue = nowNanos - notOneWayNanos >= timeoutNanos;
+        if (isDue) {
+            notOneWayNanos = nowNanos;
+        }
+        return isDue;
     }
 
     @GuardedBy("this") private boolean downIf(boolean isGone) {

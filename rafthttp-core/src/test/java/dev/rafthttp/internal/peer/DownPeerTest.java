@@ -135,7 +135,7 @@ class DownPeerTest {
     }
 
     @Test
-    void shouldReportOnceWhenPeerSendsButDoesNotAcknowledge() {
+    void shouldReportAfterEachTimeoutWhenPeerSendsButDoesNotAcknowledge() {
         keepReceiving(2800);
         assertThat(harness.raft.unreachable()).isNotEmpty();
         assertThat(reports()).isZero();
@@ -143,8 +143,8 @@ class DownPeerTest {
         keepReceiving(1200);
         assertThat(reports()).isOne();
 
-        keepReceiving(10_000);
-        assertThat(reports()).isOne();
+        keepReceiving(1500);
+        assertThat(reports()).isEqualTo(2);
     }
 
     @Test
@@ -156,10 +156,10 @@ class DownPeerTest {
             keepReceiving(1000);
             assertThat(reports()).isEqualTo(outages);
 
-            keepReceiving(5000);
+            keepReceiving(1000);
             assertThat(reports()).isEqualTo(outages + 1);
             stream = harness.attach(StreamType.MESSAGE, new ScriptedSink());
-            keepReceiving(500);
+            keepReceiving(1000);
         }
     }
 

@@ -62,17 +62,18 @@ final class KnownLeader {
         }
     }
 
-    /** Returns whether the report concerns the leader. */
+    /** Returns whether the report concerns the leader, and is news. */
     boolean onDown(Predicate<RaftEndpoint> replicas) {
         // A candidate that has this node's vote may have won, and died before its first heartbeat.
         RaftEndpoint expected = state.leader() == null ? state.votedEndpoint() : state.leader();
         if (expected == null || !replicas.test(expected)) {
             return false;
         }
+        boolean isNews = !expected.equals(suspect) || suspectTerm != state.term() || hasSuspectResponded;
         suspect = expected;
         suspectTerm = state.term();
         hasSuspectResponded = false;
-        return true;
+        return isNews;
     }
 
     /** Returns the leader if it should be sent requests now. */
