@@ -51,6 +51,15 @@ class ReadinessTest extends Simulation {
         assertThat(cluster.runUntil(survivor.member::isCaughtUp)).isLessThan(Duration.ofSeconds(5));
     }
 
+    @Test
+    void shouldBecomeUnreadyOnlyWhenNodeIsBlockedForLong() {
+        Member leader = cluster.start();
+
+        leader.setBlocked(true);
+
+        assertThat(cluster.runUntil(() -> !leader.member.isCaughtUp())).isBetween(Duration.ofSeconds(10), Duration.ofSeconds(15));
+    }
+
     /** Only heartbeats reach the follower, so it learns the commit index without the entries. */
     @ParameterizedTest
     @ValueSource(ints = {1, 101})

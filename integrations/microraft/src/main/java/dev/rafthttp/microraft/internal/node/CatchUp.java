@@ -16,8 +16,6 @@ final class CatchUp {
     /** Outlasts an election, so that one does not make all members unready at the same time. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final long FOREVER_NANOS = Long.MAX_VALUE / 2;
-
     /** The goal while no leader has stated its commit index. */
     private static final long UNKNOWN = Long.MAX_VALUE;
 
@@ -25,6 +23,9 @@ final class CatchUp {
     private final RaftState state;
     private final KnownLeader leader;
     private final Replication replication;
+
+    /** How long an up-to-date node stays ready without an update. It has one in every heartbeat period, unless it hangs. */
+    private final long blockedNanos;
 
     private int goalTerm;
     private long goalIndex = UNKNOWN;
@@ -42,6 +43,7 @@ final class CatchUp {
         this.leader = leader;
         this.replication = replication;
         state = loop.state();
+        blockedNanos = TimeUnit.SECONDS.toNanos(loop.raft().getConfig().getLeaderHeartbeatTimeoutSecs()) + GRACE_NANOS;
         readyUntil = loop.now();
     }
 
@@ -78,7 +80,7 @@ final class CatchUp {
         } else if (applied >= goalIndex && termAt(applied) == state.term()) {
             // The term matters, because a new leader knows what is committed only once it has committed an entry.
             goalIndex = committed;
-            readyUntil = now + (applied >= committed ? FOREVER_NANOS : GRACE_NANOS);
+            readyUntil = now + (applied >= committed ? blockedNanos : GRACE_NANOS);
         } else if (readyUntil - now > GRACE_NANOS) {
             readyUntil = now + GRACE_NANOS;
         }
