@@ -33,7 +33,7 @@ final class SilentFollowers {
     }
 
     void advance() {
-        if (!isCheckDue && shown.isEmpty()) {
+        if (!isCheckDue) {
             return;
         }
         isCheckDue = false;
@@ -49,8 +49,8 @@ final class SilentFollowers {
      */
     private void stepDownWithoutQuorum() {
         long seconds = loop.raft().getConfig().getLeaderHeartbeatTimeoutSecs();
-        long periods = TimeUnit.SECONDS.toNanos(seconds) / replication.heartbeatPeriodNanos();
-        if (!replication.hasQuorum(follower -> follower.silentPeriods() <= periods)) {
+        long period = loop.raft().getConfig().getLeaderHeartbeatPeriodSecs();
+        if (!replication.hasQuorum(follower -> (follower.silentPeriods() - 1) * period < seconds)) {
             LOG.warn("{} steps down, because no quorum of voters has responded for {} s", loop.name(), seconds);
             loop.raft().toFollower(state.term());
         }
