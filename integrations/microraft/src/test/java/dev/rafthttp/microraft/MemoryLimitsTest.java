@@ -7,11 +7,13 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import io.microraft.MembershipChangeMode;
 import io.microraft.Ordered;
+import io.microraft.QueryPolicy;
 import io.microraft.exception.CannotReplicateException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -155,5 +157,56 @@ class MemoryLimitsTest extends Simulation {
         assertThat(second).isNotDone();
         follower.setBlocked(false);
         assertThat(cluster.await(second.toCompletableFuture())).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldAdmitOversizedWriteBesideSmallOnes(boolean isAtLeader) {
+        Member leader = cluster.start();
+        Member member = isAtLeader ? leader : cluster.followers().get(0);
+        List<CompletableFuture<?>> writes =
+                List.of(leader.write("w"), member.write("w"), member.write("v".repeat(1 << 20)));
+
+        assertThat(writes).allSatisfy(write -> assertThat(cluster.await(write)).isCompleted());
+        assertThat(cluster.sent(MessageType.MsgProp))
+                .filteredOn(request -> request.getSerializedSize() > 1 << 20)
+                .hasSize(isAtLeader ? 0 : 1);
+    }
+
+    @Test
+    void shouldBackOffWithOnlyTheLargeWriteWhenLeaderRefusesIt() {
+        Member leader = cluster.start();
+        Member follower = cluster.followers().get(0);
+        cluster.losing = message -> message.getType() == MessageType.MsgApp;
+        leader.write("v".repeat(1 << 20));
+        CompletableFuture<?> large = follower.write("v".repeat(3 << 20));
+        cluster.runFor(Duration.ofMillis(1));
+        follower.write("small");
+        cluster.runFor(Duration.ofMillis(1));
+        assertThat(cluster.sent(MessageType.MsgProp)).hasSize(2);
+
+        cluster.runFor(Duration.ofMillis(900));
+
+        assertThat(cluster.sent(MessageType.MsgProp)).hasSize(4);
+        cluster.losing = message -> false;
+        assertThat(cluster.await(large)).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldLimitNumberOfWaitingQueries(boolean isLocal) {
+        Member alone = cluster.start(1);
+
+        assertThat(IntStream.range(0, 1000)
+                        .mapToObj(i -> isLocal
+                                ? alone.node()
+                                        .query(
+                                                "?",
+                                                QueryPolicy.EVENTUAL_CONSISTENCY,
+                                                Optional.of(9L),
+                                                Optional.of(SimulatedCluster.TIMEOUT))
+                                : alone.read())
+                        .filter(query -> !query.isDone()))
+                .hasSize(256);
     }
 }

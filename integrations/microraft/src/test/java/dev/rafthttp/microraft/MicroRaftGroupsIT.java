@@ -75,6 +75,7 @@ class MicroRaftGroupsIT {
 
     private MicroRaftGroups build(MemberEndpoint local) {
         return MicroRaftGroups.builder(new ClusterId(0xcafe), local, endpoints)
+                .foundWithMajority()
                 .memberOfReplica(replica -> new MemberId(replica & 0xf))
                 .unknownGroups((groups, envelope) -> unknownGroups.handle(groups, envelope))
                 .onFailure(failures::add)

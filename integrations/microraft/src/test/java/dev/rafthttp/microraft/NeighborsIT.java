@@ -39,7 +39,8 @@ class NeighborsIT {
             .mapToObj(id -> MemberEndpoint.of(id, FreeUrls.next().toString()))
             .toList();
     private final List<MicroRaftGroups> members = endpoints.stream()
-            .map(local -> MicroRaftGroups.builder(new ClusterId(0xcafe), local, endpoints).foundWithMajority()
+            .map(local -> MicroRaftGroups.builder(new ClusterId(0xcafe), local, endpoints)
+                    .foundWithMajority()
                     .build(OperationCodec.strings()))
             .toList();
 

@@ -57,7 +57,8 @@ class ReadinessTest extends Simulation {
 
         leader.setBlocked(true);
 
-        assertThat(cluster.runUntil(() -> !leader.member.isCaughtUp())).isBetween(Duration.ofSeconds(10), Duration.ofSeconds(15));
+        assertThat(cluster.runUntil(() -> !leader.member.isCaughtUp()))
+                .isBetween(Duration.ofSeconds(10), Duration.ofSeconds(15));
     }
 
     /** Only heartbeats reach the follower, so it learns the commit index without the entries. */

@@ -192,6 +192,7 @@ class ReplicationTest extends Simulation {
 
     @Test
     void shouldContinueSnapshotAtOnceAfterReport() {
+        sendOneChunkAtATime();
         snapshotEvery(50);
         Member leader = cluster.start();
         long id = cluster.followers().get(0).id;

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * Decides whether a node is ready for clients. It becomes ready when it has applied a <em>goal</em>: what its leader had
  * committed when they made contact. From then on, the leader's latest commit index is the next goal, and the node has a
  * grace period to reach each one, also if it needs a new leader for that. Confined to the node's executor, except for
- * {@link #isDone}.
+ * {@link #isDone} and {@link #hasLeader}.
  */
 final class CatchUp {
     /** Outlasts an election, so that one does not make all members unready at the same time. */
@@ -37,6 +37,7 @@ final class CatchUp {
     private long offered;
 
     private volatile long readyUntil;
+    private volatile boolean hasLeader;
 
     CatchUp(NodeLoop loop, KnownLeader leader, Replication replication) {
         this.loop = loop;
@@ -49,6 +50,11 @@ final class CatchUp {
 
     boolean isDone() {
         return readyUntil - loop.now() > 0 && !loop.isStopped();
+    }
+
+    /** Returns whether the node follows a leader that it does not suspect, or leads with a quorum that responds. */
+    boolean hasLeader() {
+        return hasLeader;
     }
 
     void onAppend(AppendEntriesRequest append) {
@@ -67,10 +73,12 @@ final class CatchUp {
         if (loop.isStopped()) {
             return;
         }
-        if (replication.refresh()) {
-            goalIndex = replication.hasQuorum(Progress::isResponsive) ? 0 : UNKNOWN;
-        } else if (state.leader() == null || leader.isDown()) {
+        boolean leads = replication.refresh();
+        hasLeader = leads ? replication.hasQuorum(Progress::isResponsive) : state.leader() != null && !leader.isDown();
+        if (!hasLeader) {
             goalIndex = UNKNOWN;
+        } else if (leads) {
+            goalIndex = 0;
         }
         long now = loop.now();
         long applied = state.lastApplied();

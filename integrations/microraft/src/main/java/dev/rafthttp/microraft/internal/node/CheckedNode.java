@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,7 @@ final class CheckedNode implements RaftNode {
         } catch (RuntimeException rejected) {
             return CompletableFuture.failedFuture(rejected);
         }
-        HeapBudget.Reservation reservation = parts.budget.tryReserve(payload.size());
+        HeapBudget.Reservation reservation = parts.reserveWrite(payload.size());
         if (reservation == null) {
             return CompletableFuture.failedFuture(node.newCannotReplicateException());
         }
@@ -125,16 +126,30 @@ final class CheckedNode implements RaftNode {
     @Override
     public <T> CompletableFuture<Ordered<T>> query(
             Object operation, QueryPolicy policy, Optional<Long> minCommitIndex, Optional<Duration> timeout) {
-        if (policy == QueryPolicy.EVENTUAL_CONSISTENCY) {
-            return node.query(operation, policy, minCommitIndex, timeout);
-        }
         Objects.requireNonNull(operation, "operation");
+        if (policy == QueryPolicy.EVENTUAL_CONSISTENCY) {
+            return minCommitIndex.isPresent() && timeout.isPresent()
+                    ? limited(() -> node.query(operation, policy, minCommitIndex, timeout))
+                    : node.query(operation, policy, minCommitIndex, timeout);
+        }
         OrderedFuture<T> future = new OrderedFuture<>();
         // MicroRaft's task checks the arguments, and runs the query on the state that the round has confirmed.
         Runnable query = new QueryTask(
                 node, operation, QueryPolicy.EVENTUAL_CONSISTENCY, minCommitIndex.orElse(0L), Optional.empty(), future);
         loop.post(() -> parts.rounds.add(query, future::fail), () -> future.fail(notRunning()));
         return future;
+    }
+
+    /** Counts a query that may wait for an entry, which MicroRaft does not limit. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Releasing throws nothing.
+    private <T> CompletableFuture<T> limited(Supplier<CompletableFuture<T>> query) {
+        HeapBudget.Reservation reservation = parts.reserveQuery();
+        if (reservation == null) {
+            return CompletableFuture.failedFuture(node.newCannotReplicateException());
+        }
+        CompletableFuture<T> result = query.get();
+        result.whenComplete((done, failure) -> reservation.release());
+        return result;
     }
 
     @Override

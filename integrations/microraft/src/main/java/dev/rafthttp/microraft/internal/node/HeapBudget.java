@@ -1,12 +1,13 @@
 package dev.rafthttp.microraft.internal.node;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Divides the heap among a member's replicas. Their committed entries get an eighth, in addition to the size of their
- * snapshots, and their uncommitted operations get at most another eighth. Thread-safe.
+ * snapshots, and their uncommitted operations get at most another eighth, plus one oversized operation. Thread-safe.
  */
 public final class HeapBudget {
     /** Less would slow down a group without saving much. */
@@ -18,9 +19,13 @@ public final class HeapBudget {
     /** The round trips between two runs then matter little, also on a long link. */
     private static final long MAX_RUN_BYTES = 32 << 20;
 
+    /** What a waiting query counts as. Its size is unknown, because it is never encoded, so this limits their number. */
+    static final long QUERY_BYTES = 2 << 10;
+
     private final long heapBytes;
     private final AtomicInteger replicas = new AtomicInteger();
     private final AtomicLong pendingBytes = new AtomicLong();
+    private final AtomicBoolean hasOversized = new AtomicBoolean();
 
     public HeapBudget(long heapBytes) {
         this.heapBytes = heapBytes;
@@ -55,19 +60,24 @@ public final class HeapBudget {
 
         /**
          * Reserves memory for a request until it completes. A group may borrow what the others do not use, but cannot
-         * take their own parts away, so one without a quorum stops no other. Its only request is always admitted.
+         * take their own parts away, so one without a quorum stops no other. Beyond that, the member admits one large
+         * request at a time, which would otherwise starve beside small ones.
          *
+         * @param hasQuorum whether the request can complete soon, and so may keep other large ones out
          * @return null if too much is pending
          */
-        @Nullable Reservation tryReserve(long bytes) {
+        @Nullable Reservation tryReserve(long bytes, boolean hasQuorum) {
             long own = ownPendingBytes.addAndGet(bytes);
             long total = pendingBytes.addAndGet(bytes);
-            Reservation reservation = new Reservation(this, bytes);
-            if (own == bytes || own <= logBytes() / 2 || total <= heapBytes / 16) {
+            Reservation reservation = new Reservation(this, bytes, false);
+            long share = logBytes() / 2;
+            if (own <= share || total <= heapBytes / 16) {
                 return reservation;
             }
             reservation.release();
-            return null;
+            return hasQuorum && bytes > share / 2 && hasOversized.compareAndSet(false, true)
+                    ? new Reservation(this, 0, true)
+                    : null;
         }
     }
 
@@ -75,10 +85,12 @@ public final class HeapBudget {
     final class Reservation {
         private final Part part;
         private long bytes;
+        private boolean isOversized;
 
-        private Reservation(Part part, long bytes) {
+        private Reservation(Part part, long bytes, boolean isOversized) {
             this.part = part;
             this.bytes = bytes;
+            this.isOversized = isOversized;
         }
 
         /** Idempotent. */
@@ -86,6 +98,10 @@ public final class HeapBudget {
             part.ownPendingBytes.addAndGet(-bytes);
             pendingBytes.addAndGet(-bytes);
             bytes = 0;
+            if (isOversized) {
+                isOversized = false;
+                hasOversized.set(false);
+            }
         }
     }
 }

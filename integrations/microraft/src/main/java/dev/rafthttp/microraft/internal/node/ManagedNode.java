@@ -34,6 +34,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,9 +45,6 @@ public final class ManagedNode {
     private final NodeHost host;
     private final NodeLoop loop;
     private final HeapBudget.Part budget;
-
-    /** Separate, so that pending writes do not keep reads out. It only limits them, and so is never started. */
-    private final HeapBudget.Part readBudget;
 
     private final Inbox inbox;
     private final NodeParts parts;
@@ -94,7 +92,6 @@ public final class ManagedNode {
         Hooks hooks = new Hooks();
         loop = new NodeLoop(application.get(RaftNodeExecutor.class).orElse(executor), shared.timers(), hooks);
         budget = shared.budget().new Part();
-        readBudget = shared.budget().new Part();
         inbox = new Inbox(loop, budget);
         SharedStore.Log sharedLog = storage instanceof SharedStore.Log log ? log : null;
         barrier = sharedLog == null ? null : new SyncBarrier(sharedLog, hooks);
@@ -212,13 +209,17 @@ public final class ManagedNode {
         } catch (IllegalArgumentException invalid) {
             return CompletableFuture.failedFuture(invalid);
         }
-        return call(payload, budget, payload.size(), timeout, parts.writes::add);
+        return call(
+                payload,
+                () -> parts.reserveWrite(payload.size() + 2 * Payload.FRAMING_BYTES),
+                timeout,
+                parts.writes::add);
     }
 
     /** See {@code MicroRaftMember.query}. */
     public <T> CompletableFuture<Ordered<T>> query(Object operation, Duration timeout) {
         checkCall(operation, timeout);
-        return call(operation, readBudget, Payload.FRAMING_BYTES, timeout, parts.reads::add);
+        return call(operation, parts::reserveQuery, timeout, parts.reads::add);
     }
 
     private static void checkCall(Object operation, Duration timeout) {
@@ -229,11 +230,11 @@ public final class ManagedNode {
     }
 
     private <T> CompletableFuture<Ordered<T>> call(
-            Object operation, HeapBudget.Part part, long bytes, Duration timeout, Consumer<Call> add) {
+            Object operation, Supplier<HeapBudget.@Nullable Reservation> memory, Duration timeout, Consumer<Call> add) {
         if (!isStarted || isStopping) {
             return refuse(name() + (isStopping ? " has stopped" : " has not been started"));
         }
-        HeapBudget.Reservation reservation = part.tryReserve(bytes + 2 * Payload.FRAMING_BYTES);
+        HeapBudget.Reservation reservation = memory.get();
         if (reservation == null) {
             return refuse(name() + " has too many pending requests for its share of the heap");
         }

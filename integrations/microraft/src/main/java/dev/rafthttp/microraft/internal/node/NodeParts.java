@@ -17,10 +17,15 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The parts that extend one MicroRaft node, and the order in which they act. Confined to the node's executor. */
 final class NodeParts {
-    final HeapBudget.Part budget;
+    private final HeapBudget.Part budget;
+
+    /** Separate, so that pending writes do not keep reads out. It only limits them, and so is never started. */
+    private final HeapBudget.Part readBudget;
+
     final Operations operations;
     final RetainedLog log;
     final Replication replication;
@@ -55,6 +60,7 @@ final class NodeParts {
         this.loop = loop;
         this.host = host;
         this.budget = budget;
+        readBudget = host.shared().budget().new Part();
         this.lostLog = lostLog;
         operations = new Operations(loop, host);
         log = new RetainedLog(loop, budget);
@@ -70,8 +76,18 @@ final class NodeParts {
         silent = new SilentFollowers(loop, host, replication);
         catchUp = new CatchUp(loop, leader, replication);
         // Each has its own, so that refused writes do not make the reads wait.
-        writes = new Writes(loop, new Forwarding(loop, leader, replication, host), operations, log, budget);
+        writes = new Writes(loop, new Forwarding(loop, leader, replication, host), operations, log, this::reserveWrite);
         reads = new Reads(loop, new Forwarding(loop, leader, replication, host), rounds, stateMachine);
+    }
+
+    /** Returns null if too much is pending. Thread-safe. */
+    HeapBudget.@Nullable Reservation reserveWrite(long bytes) {
+        return budget.tryReserve(bytes, catchUp.hasLeader());
+    }
+
+    /** Returns null if too many are waiting. Thread-safe. */
+    HeapBudget.@Nullable Reservation reserveQuery() {
+        return readBudget.tryReserve(HeapBudget.QUERY_BYTES, false);
     }
 
     /** Any step may apply entries or write to the store, and so stop the node or change its role. */

@@ -3,7 +3,6 @@ package dev.rafthttp.microraft.internal.node;
 import io.microraft.RaftEndpoint;
 import io.microraft.impl.state.RaftState;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

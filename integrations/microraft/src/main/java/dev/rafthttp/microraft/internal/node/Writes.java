@@ -17,6 +17,7 @@ import java.util.NavigableMap;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,9 @@ final class Writes {
     /** Without groups, forwarded writes share a lane with votes and responses, so few bytes may be ahead of those. */
     private static final long WINDOW_BYTES = 256 << 10;
 
+    /** A large write that was refused waits as long as it would take at 10 MB/s, which bounds what its retries waste. */
+    private static final long RETRY_NANOS_PER_BYTE = 100;
+
     private static final int MAX_EARLY_RESULTS = 4096;
 
     private final NodeLoop loop;
@@ -36,9 +40,12 @@ final class Writes {
     private final Forwarding forwarding;
     private final Operations operations;
     private final RetainedLog log;
-    private final HeapBudget.Part budget;
+    private final LongFunction<HeapBudget.@Nullable Reservation> memory;
 
     private final Deque<Call> waiting = new ArrayDeque<>();
+
+    /** The large writes that the leader has refused. Smaller ones overtake them meanwhile. */
+    private final List<Deferred> deferred = new ArrayList<>();
 
     /** The requests without a reply, by ID, oldest first. */
     private final Map<Long, Batch> sent = new LinkedHashMap<>();
@@ -63,14 +70,21 @@ final class Writes {
     /** @param isLocal whether this node has appended it, and so holds its memory until the entry's fate is known */
     private record Appended(Call call, long index, int term, boolean isLocal) {}
 
+    private record Deferred(Call call, int term, long retryNanos) {}
+
     private record Applied(int term, @Nullable Object result) {}
 
-    Writes(NodeLoop loop, Forwarding forwarding, Operations operations, RetainedLog log, HeapBudget.Part budget) {
+    Writes(
+            NodeLoop loop,
+            Forwarding forwarding,
+            Operations operations,
+            RetainedLog log,
+            LongFunction<HeapBudget.@Nullable Reservation> memory) {
         this.loop = loop;
         this.forwarding = forwarding;
         this.operations = operations;
         this.log = log;
-        this.budget = budget;
+        this.memory = memory;
         state = loop.state();
     }
 
@@ -81,6 +95,7 @@ final class Writes {
     void advance() {
         settle();
         confirmDeparture();
+        deferred.removeIf(this::resumeIfDue);
         RaftEndpoint target = waiting.isEmpty() || state.term() <= departedTerm ? null : forwarding.target();
         if (target == null) {
             return;
@@ -90,6 +105,15 @@ final class Writes {
         } else {
             forwardWaiting(target);
         }
+    }
+
+    private boolean resumeIfDue(Deferred write) {
+        if (write.term == state.term() && loop.now() - write.retryNanos < 0) {
+            loop.wakeAt(write.retryNanos);
+            return false;
+        }
+        waiting.add(write.call);
+        return true;
     }
 
     void onDeparture(NodeMessage.Departure departure) {
@@ -192,7 +216,7 @@ final class Writes {
 
     private boolean appendForwarded(Payload operation) {
         operations.check(operation);
-        HeapBudget.Reservation reservation = budget.tryReserve(operation.size());
+        HeapBudget.Reservation reservation = memory.apply(operation.size());
         return reservation != null && operations.append(operation, (result, failure) -> reservation.release());
     }
 
@@ -209,6 +233,10 @@ final class Writes {
                 appended.add(new Appended(call, reply.index() + i, batch.term, false));
             } else if (i == reply.count() && !reply.error().isEmpty()) {
                 call.complete(0, new IllegalArgumentException(reply.error()));
+            } else if (call.payload().size() > WINDOW_BYTES) {
+                call.withhold();
+                deferred.add(new Deferred(
+                        call, batch.term, loop.now() + call.payload().size() * RETRY_NANOS_PER_BYTE));
             } else {
                 call.withhold();
                 waiting.addFirst(call);
@@ -323,11 +351,14 @@ final class Writes {
     /** Forgets the calls that have timed out. */
     void purge() {
         waiting.removeIf(Call::releaseIfDone);
+        deferred.removeIf(write -> write.call.releaseIfDone());
         appended.removeIf(write -> !write.isLocal && write.call.releaseIfDone());
         removeBatches(batch -> batch.calls.stream().allMatch(Call::releaseIfDone));
     }
 
     void onTermination(String reason) {
+        deferred.forEach(write -> waiting.add(write.call));
+        deferred.clear();
         waiting.forEach(call -> call.abort(reason, null));
         waiting.clear();
         appended.forEach(write -> write.call.abort(reason, null));

@@ -17,7 +17,7 @@ class HeapBudgetTest {
     }
 
     private static long admittedKib(HeapBudget.Part part) {
-        return Stream.generate(() -> part.tryReserve(1 << 10))
+        return Stream.generate(() -> part.tryReserve(1 << 10, true))
                 .takeWhile(Objects::nonNull)
                 .count();
     }
@@ -38,5 +38,30 @@ class HeapBudgetTest {
         second.onTermination();
 
         assertThat(first.logBytes()).isEqualTo(8 << 20);
+    }
+
+    @Test
+    void shouldBoundWritesOfManyGroupsThatEachExceedTheirShare() {
+        List<HeapBudget.Part> parts = Stream.generate(this::started).limit(500).toList();
+
+        assertThat(parts.stream().filter(part -> part.tryReserve(1 << 20, false) != null))
+                .hasSize(4);
+        assertThat(parts.stream().filter(part -> part.tryReserve(1 << 20, true) != null))
+                .hasSize(1);
+        assertThat(parts.subList(4, 500)).allMatch(part -> part.tryReserve(8 << 10, false) != null);
+    }
+
+    @Test
+    void shouldAdmitNextOversizedWriteOnceLastIsReleased() {
+        HeapBudget.Part part = started();
+        HeapBudget.Reservation first = part.tryReserve(5 << 20, true);
+        assertThat(admittedKib(part)).isEqualTo(4096);
+        assertThat(part.tryReserve(5 << 20, true)).isNull();
+
+        first.release();
+
+        assertThat(part.tryReserve(5 << 20, true)).isNotNull();
+        first.release();
+        assertThat(part.tryReserve(5 << 20, true)).isNull();
     }
 }
