@@ -1,12 +1,16 @@
 package dev.rafthttp.microraft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.microraft.internal.node.ManagedNode;
 import io.microraft.executor.RaftNodeExecutor;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -27,12 +31,20 @@ final class NodeExecutor implements RaftNodeExecutor {
     /** The time after which a busy node yields its thread. It bounds the delay that the node causes for the others. */
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
+    private static final int MIN_CLEANUP_SIZE = 16;
+
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger pending = new AtomicInteger();
     private final Runnable run = this::runTasks;
     private final Executor pool;
     private final ScheduledExecutorService timer;
     private volatile @Nullable Run current;
+
+    @GuardedBy("this") private final List<Future<?>> timers = new ArrayList<>();
+
+    @GuardedBy("this") private int cleanupSize;
+
+    @GuardedBy("this") private boolean isTerminated;
 
     private record Run(Thread thread, long startNanos) {}
 
@@ -56,9 +68,27 @@ final class NodeExecutor implements RaftNodeExecutor {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // The timer only queues the task.
     public void schedule(Runnable task, long delay, TimeUnit unit) {
-        timer.schedule(() -> execute(task), delay, unit);
+        startTimer(() -> execute(task), unit.toNanos(delay));
+    }
+
+    private synchronized void startTimer(Runnable task, long delayNanos) {
+        if (isTerminated) {
+            return;
+        }
+        // Removing in bulk needs no second task for each timer, and keeps the list within twice its size.
+        if (timers.size() >= cleanupSize) {
+            timers.removeIf(Future::isDone);
+            cleanupSize = 2 * timers.size() + MIN_CLEANUP_SIZE;
+        }
+        timers.add(timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS));
+    }
+
+    /** Cancels the node's timers, which would keep its state and its log on the heap until they are due. */
+    synchronized void onTermination() {
+        isTerminated = true;
+        timers.forEach(each -> each.cancel(false));
+        timers.clear();
     }
 
     /** Returns false if the pool has shut down. The remaining tasks must still run, because they complete futures. */
@@ -94,7 +124,6 @@ final class NodeExecutor implements RaftNodeExecutor {
         check(node, null);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The check throws nothing.
     private void check(ManagedNode node, @Nullable Run reported) {
         if (node.isStopped()) {
             return;
@@ -104,7 +133,7 @@ final class NodeExecutor implements RaftNodeExecutor {
         Run running = current;
         long elapsed = running == null ? 0 : System.nanoTime() - running.startNanos;
         if (running == null || elapsed < timeout) {
-            timer.schedule(() -> check(node, null), timeout - elapsed, TimeUnit.NANOSECONDS);
+            startTimer(() -> check(node, null), timeout - elapsed);
             return;
         }
         if (!running.equals(reported)) {
@@ -117,6 +146,6 @@ final class NodeExecutor implements RaftNodeExecutor {
                     timeoutSeconds,
                     location);
         }
-        timer.schedule(() -> check(node, running), timeout, TimeUnit.NANOSECONDS);
+        startTimer(() -> check(node, running), timeout);
     }
 }

@@ -292,6 +292,7 @@ final class Replica implements NodeHost {
     @Override
     public void onReport(RaftNodeReport report) {
         if (report.getStatus() == RaftNodeStatus.TERMINATED) {
+            executor.onTermination();
             problems.clear();
         }
         long unreadable = unreadableIndex.get();

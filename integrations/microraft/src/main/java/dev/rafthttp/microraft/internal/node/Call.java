@@ -132,6 +132,11 @@ final class Call {
         }
     }
 
+    /** Ends the call after anybody has completed its future, and returns whether that was the caller. Thread-safe. */
+    boolean abandon() {
+        return finish() != State.DONE;
+    }
+
     private State finish() {
         Future<?> timeout = timer;
         if (timeout != null) {

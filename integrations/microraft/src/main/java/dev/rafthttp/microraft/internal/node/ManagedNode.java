@@ -246,6 +246,11 @@ public final class ManagedNode {
             parts.onTimeout();
         };
         call.setTimer(host.shared().timers().schedule(timeOut, TimeUnit.NANOSECONDS.convert(timeout)));
+        CompletableFuture<?> unused = call.future().whenComplete((result, failure) -> {
+            if (call.abandon()) {
+                parts.onTimeout();
+            }
+        });
         loop.post(() -> add.accept(call), () -> call.abort(name() + " has stopped", null));
         return call.future();
     }

@@ -46,7 +46,7 @@ final class NodeParts {
     private final SilentFollowers silent;
     private final SnapshotReception reception;
 
-    /** Whether a call has timed out since the last pass. Set on any thread. */
+    /** Whether a call has timed out or been canceled since the last pass. Set on any thread. */
     private final AtomicBoolean hasTimeouts = new AtomicBoolean();
 
     NodeParts(
