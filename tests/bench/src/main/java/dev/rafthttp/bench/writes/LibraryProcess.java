@@ -28,14 +28,19 @@ public final class LibraryProcess {
     private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** The values repeat only after far more than a store's block, so its compression gains nothing from that. */
+    private static final int POOL_BYTES = 4 << 20;
+
     private final List<LibraryMember> members;
     private final int groups;
-    private final byte[] value;
+    private final List<byte[]> values;
 
     LibraryProcess(List<LibraryMember> members, int groups, int size) {
         this.members = members;
         this.groups = groups;
-        this.value = new byte[size];
+        values = IntStream.range(0, Math.max(2, POOL_BYTES / Math.max(size, 128)))
+                .mapToObj(seed -> Values.records(seed, size).getBytes(StandardCharsets.US_ASCII))
+                .toList();
     }
 
     /**
@@ -122,7 +127,7 @@ public final class LibraryProcess {
         for (int i = 0; i < members.size(); i++) {
             if (members.get(i).leaderTerm(group) > 0) {
                 LibraryMember member = members.get(load.isAtFollower() ? (i + 1) % members.size() : i);
-                return load.kind() == Load.Kind.READERS ? member.read(group) : member.write(group, value);
+                return load.kind() == Load.Kind.READERS ? member.read(group) : member.write(group, values.get((int) (number % values.size())));
             }
         }
         return CompletableFuture.failedFuture(new IllegalStateException("group " + group + " has no leader"));

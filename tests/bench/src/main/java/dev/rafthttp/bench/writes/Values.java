@@ -14,9 +14,14 @@ final class Values {
 
     /** Returns JSON records with fixed field names and random field values, cut off at the value size. */
     static String records(long seed) {
+        return records(seed, BYTES);
+    }
+
+    /** Like {@link #records(long)}, with another size. */
+    static String records(long seed, int bytes) {
         SplittableRandom random = new SplittableRandom(seed);
         StringBuilder text = new StringBuilder();
-        while (text.length() < BYTES) {
+        while (text.length() < bytes) {
             text.append("{\"order\":\"")
                     .append(Long.toHexString(random.nextLong()))
                     .append("\",\"customer\":")
@@ -27,7 +32,7 @@ final class Values {
                     .append(random.nextInt(100_000))
                     .append("}\n");
         }
-        return text.substring(0, BYTES);
+        return text.substring(0, bytes);
     }
 
     /** Returns random bytes in Base64, because the store holds only text. Compression saves at most a quarter. */
