@@ -127,7 +127,9 @@ public final class LibraryProcess {
         for (int i = 0; i < members.size(); i++) {
             if (members.get(i).leaderTerm(group) > 0) {
                 LibraryMember member = members.get(load.isAtFollower() ? (i + 1) % members.size() : i);
-                return load.kind() == Load.Kind.READERS ? member.read(group) : member.write(group, values.get((int) (number % values.size())));
+                return load.kind() == Load.Kind.READERS
+                        ? member.read(group)
+                        : member.write(group, values.get((int) (number % values.size())));
             }
         }
         return CompletableFuture.failedFuture(new IllegalStateException("group " + group + " has no leader"));

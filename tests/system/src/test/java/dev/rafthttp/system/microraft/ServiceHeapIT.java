@@ -57,4 +57,24 @@ class ServiceHeapIT {
             service.assertConverges();
         }
     }
+
+    /** The state has 100 MB, in values of 1,000 bytes. */
+    @ParameterizedTest
+    @CsvSource({"1, 0", "1048576, 0", "200000000, 0", "1, 32"})
+    void shouldCatchUpUnderWritesHoweverSnapshotIsCut(int chunkBytes, int groups) throws IOException {
+        try (ServiceProcesses service = new ServiceProcesses(directory, groups)) {
+            service.heap = chunkBytes > 1 << 20 ? "1500m" : "800m";
+            service.chunkBytes = chunkBytes;
+            ServiceProcesses.IDS.forEach(service::start);
+            service.lead(1);
+            service.kill(3);
+            service.execute(1, "write 1000 100000");
+            service.awaitWrites(210_000);
+
+            service.start(3);
+
+            service.awaitCaughtUp();
+            service.assertConverges();
+        }
+    }
 }

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class ServiceMain {
     static final ClusterId CLUSTER = new ClusterId(0xcafe);
     private static final long WINDOW_BYTES = 2 << 20;
+    private static final int CHUNK_BYTES = Integer.getInteger("chunk.bytes", 400_000);
 
     private final Map<RaftNode, Values> replicas = new LinkedHashMap<>();
     private final AtomicLong acknowledged = new AtomicLong();
@@ -65,7 +66,7 @@ final class ServiceMain {
             chunks.accept(count + " " + digest);
             StringBuilder chunk = new StringBuilder();
             for (String value : values.values()) {
-                if (chunk.append(value).append('\n').length() > 400_000) {
+                if (chunk.append(value).append('\n').length() > CHUNK_BYTES) {
                     chunks.accept(chunk.toString());
                     chunk.setLength(0);
                 }

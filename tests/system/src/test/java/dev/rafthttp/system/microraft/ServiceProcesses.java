@@ -35,6 +35,7 @@ final class ServiceProcesses implements AutoCloseable {
     BiFunction<Integer, Integer, URI> route = (from, to) -> urls.get(to - 1);
 
     String heap = "256m";
+    int chunkBytes = 400_000;
 
     private final Path directory;
     private final int groups;
@@ -69,6 +70,7 @@ final class ServiceProcesses implements AutoCloseable {
                 "-Xmx" + heap,
                 "-XX:+ExitOnOutOfMemoryError",
                 "-XX:TieredStopAtLevel=1",
+                "-Dchunk.bytes=" + chunkBytes,
                 "-Djava.io.tmpdir=" + directory,
                 "-Dlogback.configurationFile="
                         + Checkout.resolve("examples/microraft/src/main/resources/kvstore-logback.xml"),
