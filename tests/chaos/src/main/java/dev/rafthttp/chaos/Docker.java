@@ -22,6 +22,7 @@ final class Docker {
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
     private static final int LOG_LINES = 20;
     private static final String STOPPED = "false ";
+    private static final String DROP = "--jump DROP";
 
     private final Set<String> killed = new HashSet<>();
     private final String helper;
@@ -137,20 +138,33 @@ final class Docker {
 
     /** Drops all outbound packets from a container to a network. Inbound packets are unaffected. */
     void dropOutbound(String network, String container) {
-        iptables(network, container, "--append OUTPUT --destination");
+        iptables(network, container, DROP, "--append OUTPUT --destination");
     }
 
     void restoreOutbound(String network, String container) {
-        iptables(network, container, "--delete OUTPUT --destination");
+        iptables(network, container, DROP, "--delete OUTPUT --destination");
     }
 
     /** Drops every packet between a container and a network. */
     void isolate(String network, String container) {
-        iptables(network, container, "--append INPUT --source", "--append OUTPUT --destination");
+        iptables(network, container, DROP, "--append INPUT --source", "--append OUTPUT --destination");
     }
 
     void rejoin(String network, String container) {
-        iptables(network, container, "--delete INPUT --source", "--delete OUTPUT --destination");
+        iptables(network, container, DROP, "--delete INPUT --source", "--delete OUTPUT --destination");
+    }
+
+    /** Resets new and established connections from a network to one port of a container. */
+    void rejectInbound(String network, String container, int port) {
+        iptables(network, container, resetAt(port), "--append INPUT --source");
+    }
+
+    void acceptInbound(String network, String container, int port) {
+        iptables(network, container, resetAt(port), "--delete INPUT --source");
+    }
+
+    private static String resetAt(int port) {
+        return "--protocol tcp --destination-port " + port + " --jump REJECT --reject-with tcp-reset";
     }
 
     /** Returns the bytes that a running container has received from its networks since it started. */
@@ -176,11 +190,14 @@ final class Docker {
                 member.name(), "GET " + path, Integer.parseInt(output.substring(status)), output.substring(0, status));
     }
 
-    /** @param rules the arguments of each rule, up to the network's subnet */
-    private void iptables(String network, String container, String... rules) {
+    /**
+     * @param action the arguments that follow the network's subnet in every rule
+     * @param rules the arguments of each rule, up to that subnet
+     */
+    private void iptables(String network, String container, String action, String... rules) {
         String subnet = docker("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", network);
         String script = Stream.of(rules)
-                .map(rule -> "iptables --wait " + rule + " " + subnet + " --jump DROP")
+                .map(rule -> "iptables --wait " + rule + " " + subnet + " " + action)
                 .collect(Collectors.joining(" && "));
         runHelper(container, "--cap-add=NET_ADMIN", List.of("sh", "-c", script));
     }

@@ -39,6 +39,15 @@ enum Fault {
             (cluster, member) -> cluster.docker().dropOutbound(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().restoreOutbound(cluster.peers(), member.sidecar())),
 
+    /** Resets every connection to the member's peer port. The connections that the member has dialed stay open. */
+    REJECT_DIALS(
+            (cluster, member) -> cluster.docker()
+                    .rejectInbound(
+                            cluster.peers(), member.sidecar(), cluster.kind().peerPort()),
+            (cluster, member) -> cluster.docker()
+                    .acceptInbound(
+                            cluster.peers(), member.sidecar(), cluster.kind().peerPort())),
+
     /** Drops all packets to and from the peers. The member keeps its address, so its connections can survive. */
     PARTITION(
             (cluster, member) -> cluster.docker().isolate(cluster.peers(), member.sidecar()),
@@ -115,7 +124,7 @@ enum Fault {
         return switch (this) {
             case KILL_NODE, KILL_ALL, PAUSE_NODE, RESTART -> true;
             case KILL_SIDECAR, PAUSE_SIDECAR -> !kind.hasSidecars();
-            case CUT_NETWORK, CUT_ONE_DIRECTION, PARTITION -> false;
+            case CUT_NETWORK, CUT_ONE_DIRECTION, REJECT_DIALS, PARTITION -> false;
         };
     }
 

@@ -89,6 +89,11 @@ enum Kind {
         return hasSidecars() ? sidecar(member) : "peer-" + member;
     }
 
+    /** Returns the port that the other members dial on the peers' network. A relay's uplink has its own. */
+    int peerPort() {
+        return this == ETCD ? 2480 : 2380;
+    }
+
     /** Returns whether {@link #TLS_FILE} can be added. The other clusters have fixed {@code http} peer URLs. */
     boolean supportsTls() {
         return this == KV || this == OWN;
