@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "failover",
         description = "Measure the time from the failure of a leader to the next committed write:"
-                + " the median, the best and the worst round.",
+                + " the median, the best and the worst round. A planned restart also counts the requests that fail at"
+                + " the other members.",
         mixinStandardHelpOptions = true)
 final class Failover implements Callable<Integer> {
     @Spec

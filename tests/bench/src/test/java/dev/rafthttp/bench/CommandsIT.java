@@ -3,6 +3,7 @@ package dev.rafthttp.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.bench.failover.ClusterKind;
+import dev.rafthttp.bench.failover.Fault;
 import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.report.Results;
 import dev.rafthttp.testkit.Checkout;
@@ -177,9 +178,25 @@ class CommandsIT {
         int status = run("failover", "--clusters=" + kind, "--groups=2", "--rounds=1", "--launcher=" + launcher);
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
-        assertThat(out.toString())
-                .contains("| killed, ms | suspended, ms |")
-                .containsPattern("\\| \\d[\\d,.]* \\| \\d[\\d,.]* \\|");
+        assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= \\|)", "N"))
+                .contains(
+                        kind.supports(Fault.RESTART)
+                                ? List.of(
+                                        "| killed, ms | suspended, ms | restarted, ms | failed requests in all restarts |",
+                                        "| N | N | N | N |")
+                                : List.of("| killed, ms | suspended, ms |\n", "| N | N |"));
+    }
+
+    @Test
+    void shouldFailNoRequestWhenServiceRestartsItsLeader() {
+        int status = run("failover --clusters=microraft,ratis --faults=restart --groups=1,2 --rounds=2".split(" "));
+
+        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
+        assertThat(err.toString()).contains("Apache Ratis: skipped");
+        assertThat(out.toString().lines())
+                .filteredOn(line -> line.startsWith("| MicroRaft"))
+                .hasSize(2)
+                .allMatch(line -> line.endsWith("| 0 |"));
     }
 
     @Test

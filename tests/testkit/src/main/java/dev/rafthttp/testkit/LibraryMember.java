@@ -43,4 +43,9 @@ public interface LibraryMember extends Closeable {
     default CompletableFuture<?> read(int group) {
         throw new UnsupportedOperationException(getClass().getSimpleName() + " has no reads");
     }
+
+    /** Transfers the leadership of every group that this member leads, to prepare a planned restart. */
+    default CompletableFuture<?> transferLeadership() {
+        throw new UnsupportedOperationException(getClass().getSimpleName() + " has no leadership transfer");
+    }
 }

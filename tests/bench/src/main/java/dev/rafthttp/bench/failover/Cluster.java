@@ -14,6 +14,12 @@ interface Cluster extends AutoCloseable {
      */
     Duration failOver(Fault fault, Duration settle) throws IOException, InterruptedException;
 
+    /**
+     * Like {@link #failOver}, but shuts the leader down as an operator would, and starts it again. Every other member
+     * receives a {@link RequestStream} until the former leader is back.
+     */
+    Disruption restartLeader(Duration settle) throws IOException, InterruptedException;
+
     @Override
     void close();
 }

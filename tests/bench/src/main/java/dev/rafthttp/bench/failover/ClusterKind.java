@@ -32,6 +32,11 @@ public enum ClusterKind {
         return this == MICRORAFT || this == SOFAJRAFT;
     }
 
+    /** A planned restart is measured at the followers, where SOFAJRaft and Ratis accept no writes. */
+    public boolean supports(Fault fault) {
+        return fault != Fault.RESTART || (this != SOFAJRAFT && this != RATIS);
+    }
+
     public boolean hasSidecars() {
         return this == GO_NODE || this == GO_POD;
     }

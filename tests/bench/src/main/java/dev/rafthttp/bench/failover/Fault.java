@@ -7,7 +7,9 @@ import java.util.Locale;
 /** What happens to the leader. */
 public enum Fault {
     KILL("killed, ms"),
-    SUSPEND("suspended, ms");
+    SUSPEND("suspended, ms"),
+    /** A planned restart, which {@link Cluster#restartLeader} performs instead of {@link #strike}. */
+    RESTART("restarted, ms");
 
     private final String title;
 

@@ -43,25 +43,55 @@ abstract class HttpCluster implements Cluster {
                 .handle((response, failure) -> failure == null && response.statusCode() == 200);
     }
 
-    @Override
-    public Duration failOver(Fault fault, Duration settle) throws IOException, InterruptedException {
+    private void awaitWriteAtEveryMember() {
         await("a write at every member")
                 .atMost(TIMEOUT)
                 .pollInterval(POLL_INTERVAL)
                 .until(() -> IntStream.range(0, MEMBERS)
                         .allMatch(member -> tryWrite(member).join()));
+    }
+
+    private WriteLoad startLoad(int leader) {
+        WriteLoad.Client atLeader = number -> tryWrite(leader).join();
+        return WriteLoad.start(List.of(atLeader), WRITE_PAUSE);
+    }
+
+    @Override
+    public Duration failOver(Fault fault, Duration settle) throws IOException, InterruptedException {
+        awaitWriteAtEveryMember();
         int victim = awaitLeader();
         int survivor = (victim + 1) % MEMBERS;
         List<ChildProcess> processes = processesOf(victim);
-        WriteLoad.Client atLeader = number -> tryWrite(victim).join();
         long nanos;
-        WriteLoad load = WriteLoad.start(List.of(atLeader), WRITE_PAUSE);
+        WriteLoad load = startLoad(victim);
         try (load) {
             TimeUnit.NANOSECONDS.sleep(settle.toNanos());
             nanos = awaitWrite(survivor, fault.strike(processes));
             fault.repair(processes, () -> restart(victim));
         }
         return Duration.ofNanos(nanos);
+    }
+
+    @Override
+    public Disruption restartLeader(Duration settle) throws InterruptedException {
+        awaitWriteAtEveryMember();
+        int leader = awaitLeader();
+        try (RequestStream first = new RequestStream(1, group -> tryWrite((leader + 1) % MEMBERS));
+                RequestStream second = new RequestStream(1, group -> tryWrite((leader + 2) % MEMBERS))) {
+            WriteLoad load = startLoad(leader);
+            try (load) {
+                TimeUnit.NANOSECONDS.sleep(settle.toNanos());
+                first.endWarmUp();
+                second.endWarmUp();
+                // A node and its sidecar receive SIGTERM together, like the containers of a pod.
+                List<ChildProcess> processes = processesOf(leader);
+                processes.forEach(child -> child.process().destroy());
+                processes.forEach(child -> child.awaitExit(TIMEOUT));
+            }
+            restart(leader);
+            awaitWriteAtEveryMember();
+            return first.finish().and(second.finish());
+        }
     }
 
     private long awaitWrite(int member, long start) throws IOException, InterruptedException {

@@ -2,6 +2,7 @@ package dev.rafthttp.bench.failover;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.bench.failover.MemberProcess.Instruction;
 import dev.rafthttp.bench.library.LibraryJvm;
 import dev.rafthttp.bench.link.DelayedPorts;
 import dev.rafthttp.bench.link.TemporaryDirectory;
@@ -41,7 +42,24 @@ final class LibraryCluster implements Cluster {
 
     private record Status(int led, int leaderless) {}
 
-    private record Member(ChildProcess process, BlockingQueue<Status> statuses) {}
+    private record Member(ChildProcess process, BlockingQueue<Status> statuses, BlockingQueue<Disruption> disruptions) {
+        @SuppressWarnings("EnumOrdinal") // Both ends run the same build.
+        void send(Instruction instruction) throws IOException {
+            OutputStream input = process.process().getOutputStream();
+            input.write(instruction.ordinal());
+            input.flush();
+        }
+
+        <T> T receive(BlockingQueue<T> replies) throws IOException, InterruptedException {
+            while (process.isAlive()) {
+                T reply = replies.poll(1, TimeUnit.SECONDS);
+                if (reply != null) {
+                    return reply;
+                }
+            }
+            throw new IOException(process + " exited unexpectedly:\n" + process.output());
+        }
+    }
 
     LibraryCluster(LibraryJvm library, int groups, int size, Duration roundTrip) throws IOException {
         this.library = library;
@@ -63,7 +81,7 @@ final class LibraryCluster implements Cluster {
         arguments.addAll(ports.dialPorts());
         ChildProcess process = library.command(JAVA_OPTIONS, MemberProcess.class, dataOf(index), arguments)
                 .startPiped(directory.path().resolve("member-" + index + ".log"));
-        Member member = new Member(process, new LinkedBlockingQueue<>());
+        Member member = new Member(process, new LinkedBlockingQueue<>(), new LinkedBlockingQueue<>());
         Thread reader =
                 new Thread(() -> process.process().inputReader().lines().forEach(line -> onLine(index, member, line)));
         reader.setDaemon(true);
@@ -82,6 +100,9 @@ final class LibraryCluster implements Cluster {
                     (old, next) -> next.term > old.term ? next : old);
         } else if (words[0].equals(MemberProcess.STATUS)) {
             member.statuses.add(new Status(Integer.parseInt(words[1]), Integer.parseInt(words[2])));
+        } else if (words[0].equals(MemberProcess.DISRUPTION)) {
+            member.disruptions.add(
+                    new Disruption(Duration.ofNanos(Long.parseLong(words[1])), Long.parseLong(words[2])));
         }
     }
 
@@ -99,29 +120,30 @@ final class LibraryCluster implements Cluster {
     }
 
     private static Status statusOf(Member member) throws IOException, InterruptedException {
-        OutputStream input = member.process.process().getOutputStream();
-        input.write('\n');
-        input.flush();
-        while (member.process.isAlive()) {
-            Status status = member.statuses.poll(1, TimeUnit.SECONDS);
-            if (status != null) {
-                return status;
-            }
-        }
-        throw new IOException(member.process + " exited unexpectedly:\n" + member.process.output());
+        member.send(Instruction.PRINT_STATUS);
+        return member.receive(member.statuses);
     }
 
-    @Override
-    public Duration failOver(Fault fault, Duration settle) throws InterruptedException {
+    private void awaitStable() {
         await("a leader for every group")
                 .atMost(TIMEOUT)
                 .pollInterval(POLL_INTERVAL)
                 .until(this::isStable);
-        TimeUnit.NANOSECONDS.sleep(settle.toNanos());
+    }
+
+    /** Returns the member that leads the most groups, with those groups. */
+    private Map.Entry<Integer, List<Integer>> busiestLeader() {
         Map<Integer, List<Integer>> groupsByLeader =
                 commits.keySet().stream().collect(Collectors.groupingBy(group -> commitOf(group).member));
-        var busiest = Collections.max(
+        return Collections.max(
                 groupsByLeader.entrySet(), Map.Entry.comparingByValue(Comparator.comparingInt(List::size)));
+    }
+
+    @Override
+    public Duration failOver(Fault fault, Duration settle) throws InterruptedException {
+        awaitStable();
+        TimeUnit.NANOSECONDS.sleep(settle.toNanos());
+        var busiest = busiestLeader();
         int victim = busiest.getKey();
         List<Integer> orphans = busiest.getValue();
         List<ChildProcess> processes = List.of(members.get(victim).process);
@@ -138,6 +160,40 @@ final class LibraryCluster implements Cluster {
 
         fault.repair(processes, () -> members.set(victim, start(victim, false)));
         return Duration.ofNanos(nanos);
+    }
+
+    @Override
+    public Disruption restartLeader(Duration settle) throws IOException, InterruptedException {
+        awaitStable();
+        for (Member member : members) {
+            member.send(Instruction.START_REQUESTS);
+        }
+        TimeUnit.NANOSECONDS.sleep(settle.toNanos());
+        for (Member member : members) {
+            member.send(Instruction.END_WARM_UP);
+        }
+        // A member reports its status only after it has executed that instruction.
+        for (Member member : members) {
+            statusOf(member);
+        }
+        int index = busiestLeader().getKey();
+        Member leader = members.get(index);
+        List<Member> others =
+                members.stream().filter(member -> !member.equals(leader)).toList();
+
+        leader.send(Instruction.SHUT_DOWN);
+        if (leader.process.awaitExit(TIMEOUT) != 0) {
+            throw new IOException(leader.process + " failed to shut down:\n" + leader.process.output());
+        }
+        members.set(index, start(index, false));
+        awaitStable();
+
+        Disruption all = Disruption.NONE;
+        for (Member member : others) {
+            member.send(Instruction.FINISH_REQUESTS);
+            all = all.and(member.receive(member.disruptions));
+        }
+        return all;
     }
 
     private Commit commitOf(int group) {

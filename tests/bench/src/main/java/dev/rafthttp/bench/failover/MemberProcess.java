@@ -4,6 +4,7 @@ import dev.rafthttp.testkit.LibraryMember;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -12,11 +13,12 @@ import java.util.stream.Stream;
 
 /**
  * Runs one member, and writes to the groups that it leads. It prints {@code committed GROUP TERM} after its first write
- * in each term. For each byte on standard input, it prints {@code status LED LEADERLESS} with these numbers of groups.
+ * in each term. Each byte on standard input is an {@link Instruction}.
  */
 public final class MemberProcess {
     static final String COMMITTED = "committed";
     static final String STATUS = "status";
+    static final String DISRUPTION = "disruption";
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -25,10 +27,23 @@ public final class MemberProcess {
 
     private static final byte[] VALUE = new byte[128];
 
+    /** What the process is asked to do. The ordinal is the byte on standard input. */
+    enum Instruction {
+        /** Prints {@code status LED LEADERLESS} with these numbers of groups. */
+        PRINT_STATUS,
+        /** Starts a {@link RequestStream} to this member. */
+        START_REQUESTS,
+        END_WARM_UP,
+        /** Finishes that stream, and prints {@code disruption PAUSE_NANOS FAILED}. */
+        FINISH_REQUESTS,
+        /** Transfers the leadership, closes the member, and exits. */
+        SHUT_DOWN
+    }
+
     private MemberProcess() {}
 
     /**
-     * Runs the member until standard input is closed.
+     * Runs the member until it is shut down, or standard input is closed.
      *
      * @param args the member's class name, and then the components of its {@link LibraryMember.Setup}, ports last
      */
@@ -63,14 +78,40 @@ public final class MemberProcess {
                     }
                 })
                 .start();
-        while (System.in.read() >= 0) {
-            long led = IntStream.range(0, groups)
-                    .filter(group -> member.leaderTerm(group) > 0)
-                    .count();
-            long leaderless = IntStream.range(0, groups)
-                    .filter(group -> !member.knowsLeader(group))
-                    .count();
-            System.out.println(STATUS + " " + led + " " + leaderless);
+        RequestStream requests = null;
+        for (int next = System.in.read(); next >= 0; next = System.in.read()) {
+            switch (Instruction.values()[next]) {
+                case PRINT_STATUS -> printStatus(member, groups);
+                case START_REQUESTS -> requests = new RequestStream(groups, group -> tryWrite(member, group));
+                case END_WARM_UP -> Objects.requireNonNull(requests).endWarmUp();
+                case FINISH_REQUESTS -> finish(Objects.requireNonNull(requests));
+                case SHUT_DOWN -> {
+                    member.transferLeadership().join();
+                    member.close();
+                    return;
+                }
+            }
+        }
+    }
+
+    private static void printStatus(LibraryMember member, int groups) {
+        long led = IntStream.range(0, groups)
+                .filter(group -> member.leaderTerm(group) > 0)
+                .count();
+        long leaderless = IntStream.range(0, groups)
+                .filter(group -> !member.knowsLeader(group))
+                .count();
+        System.out.println(STATUS + " " + led + " " + leaderless);
+    }
+
+    private static CompletableFuture<Boolean> tryWrite(LibraryMember member, int group) {
+        return member.write(group, VALUE).handle((result, failure) -> failure == null);
+    }
+
+    private static void finish(RequestStream requests) {
+        try (requests) {
+            Disruption disruption = requests.finish();
+            System.out.println(DISRUPTION + " " + disruption.pause().toNanos() + " " + disruption.failed());
         }
     }
 

@@ -47,6 +47,11 @@ public final class GroupsMember extends StatelessMember {
     }
 
     @Override
+    public CompletableFuture<?> transferLeadership() {
+        return groups.transferLeadership();
+    }
+
+    @Override
     public void close() throws IOException {
         groups.close();
         store.close();

@@ -24,6 +24,11 @@ public final class SingleGroupMember extends StatelessMember {
     }
 
     @Override
+    public CompletableFuture<?> transferLeadership() {
+        return member.transferLeadership();
+    }
+
+    @Override
     public void close() throws IOException {
         member.close();
         store.close();
