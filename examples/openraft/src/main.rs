@@ -47,6 +47,9 @@ async fn run(options: Options) -> Result<()> {
         enable_pre_vote: Some(true),
         // Otherwise a restarted leader campaigns at once, and can depose its successor.
         enable_leader_restore: Some(false),
+        // openraft's leader stays in office without a quorum, and its heartbeats would prevent an election. With this,
+        // it pauses them for longer than the followers wait.
+        quorum_loss_probe_interval: Some(3000),
         snapshot_policy: SnapshotPolicy::LogsSinceLast(1000),
         max_in_snapshot_log_to_keep: 100,
         ..Config::default()
