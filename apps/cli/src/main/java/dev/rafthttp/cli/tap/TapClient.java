@@ -14,14 +14,19 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpHeader;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +38,7 @@ public final class TapClient implements AutoCloseable {
     private static final String UNKNOWN_SERVER = "the server is not a rafthttp sidecar or relay";
 
     private final URI node;
+    private final Duration timeout;
     private final SidecarHttp http;
     private final Map<String, String> headers;
     private final StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
@@ -47,9 +53,10 @@ public final class TapClient implements AutoCloseable {
      * @param trusted the CA for verifying the server certificate, or empty to use the JVM's trust store
      * @param json whether to request JSON instead of text
      */
-    TapClient(URI node, Optional<TokenFile> token, Optional<TrustedCa> trusted, boolean json) {
+    TapClient(URI node, Optional<TokenFile> token, Optional<TrustedCa> trusted, Duration timeout, boolean json) {
         this.node = node;
-        http = new SidecarHttp(node, token, trusted);
+        this.timeout = timeout;
+        http = new SidecarHttp(node, token, trusted, timeout);
         http.start();
         headers = Map.of(HttpHeader.ACCEPT.asString(), json ? "application/json" : "text/plain");
     }
@@ -60,7 +67,7 @@ public final class TapClient implements AutoCloseable {
      * @throws CannotRunException if the request fails or the server is not a sidecar or relay
      */
     public JsonObject status() throws InterruptedException {
-        try (Reader body = new InputStreamReader(http.get("/v1/status", Map.of()), StandardCharsets.UTF_8)) {
+        try (Reader body = new InputStreamReader(http.getDocument("/v1/status"), StandardCharsets.UTF_8)) {
             if (JsonParser.parseReader(body) instanceof JsonObject status
                     && status.has("problems")
                     && (status.has("peers") || status.has("members"))) {
@@ -70,6 +77,12 @@ public final class TapClient implements AutoCloseable {
         } catch (JsonSyntaxException e) {
             throw new CannotRunException("cannot get status from " + node + ": " + UNKNOWN_SERVER, e);
         } catch (IOException | JsonIOException e) {
+            if (isTimeout(e)) {
+                throw new CannotRunException(
+                        "cannot get status from " + node + ": no response within " + timeout.toMillis()
+                                + " ms; on a busy machine, raise --timeout",
+                        e);
+            }
             if (e.getCause() instanceof ExecutionException failed
                     && failed.getCause() instanceof SocketException socketError) {
                 throw new CannotRunException(
@@ -79,6 +92,11 @@ public final class TapClient implements AutoCloseable {
             }
             throw new CannotRunException("cannot get status from " + node + ": " + e.getMessage(), e);
         }
+    }
+
+    private static boolean isTimeout(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(cause -> cause instanceof TimeoutException || cause instanceof SocketTimeoutException);
     }
 
     /** Adds a message filter to the tap request. A null value is ignored. */

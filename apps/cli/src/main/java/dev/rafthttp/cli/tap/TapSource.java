@@ -3,8 +3,10 @@ package dev.rafthttp.cli.tap;
 import dev.rafthttp.admin.client.TrustedCa;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.cli.options.Converters;
+import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.options.Section;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +17,7 @@ import picocli.CommandLine.Parameters;
 @Section("Connection")
 public final class TapSource {
     private static final String NODE = "--node";
+    private static final String TIMEOUT = "--timeout";
 
     @Option(
             names = NODE,
@@ -45,13 +48,25 @@ public final class TapSource {
                     + " Default: the JVM's trust store.")
     private @Nullable TrustedCa trustedCa;
 
+    /** The default allows for a busy machine, on which this JVM needs several seconds for its first request. */
+    @Option(
+            names = TIMEOUT,
+            paramLabel = "DURATION",
+            defaultValue = "30s",
+            description = "Time to wait for the status.")
+    private Duration timeout = Duration.ZERO;
+
     /**
      * Returns a new client, which the caller must close.
      *
      * @param json whether to request JSON instead of text
      */
     public TapClient connect(boolean json) {
-        return new TapClient(url(), token(), trustedCa(), json);
+        // Jetty treats 0 ms as no timeout.
+        if (timeout.toMillis() == 0) {
+            throw OptionException.because(TIMEOUT, timeout.toNanos() + "ns", "it must be at least 1ms");
+        }
+        return new TapClient(url(), token(), trustedCa(), timeout, json);
     }
 
     public URI url() {

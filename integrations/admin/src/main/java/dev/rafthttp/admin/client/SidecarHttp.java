@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -40,9 +41,6 @@ import org.slf4j.LoggerFactory;
 public final class SidecarHttp implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarHttp.class);
 
-    /** The connect and response timeout, which is generous for a sidecar on the same machine. */
-    private static final long TIMEOUT_SECONDS = 5;
-
     /** The thread pool size, which allows for one selector thread and a few I/O threads. */
     private static final int THREADS = 8;
 
@@ -51,6 +49,7 @@ public final class SidecarHttp implements AutoCloseable {
     private final URI sidecar;
     private final UnaryOperator<Request> address;
     private final Optional<? extends Supplier<String>> token;
+    private final Duration timeout;
     private final HttpClient http;
 
     /**
@@ -59,11 +58,14 @@ public final class SidecarHttp implements AutoCloseable {
      * @param sidecar {@code http(s)://HOST:PORT} or {@code unix:/PATH}
      * @param token supplies the bearer token for each request, if one is required
      * @param trusted the CAs for an {@code https} URL; empty to use the JVM's trust store
+     * @param timeout how long a request waits for its connection and the response headers
      * @throws IllegalArgumentException if {@code sidecar} is invalid
      */
-    public SidecarHttp(URI sidecar, Optional<? extends Supplier<String>> token, Optional<TrustedCa> trusted) {
+    public SidecarHttp(
+            URI sidecar, Optional<? extends Supplier<String>> token, Optional<TrustedCa> trusted, Duration timeout) {
         this.sidecar = sidecar;
         this.token = token;
+        this.timeout = timeout;
         address = SidecarAddress.socket(sidecar)
                 .<UnaryOperator<Request>>map(socket -> request -> request.transport(new Transport.TCPUnix(socket)))
                 .orElseGet(() -> {
@@ -80,7 +82,7 @@ public final class SidecarHttp implements AutoCloseable {
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
         http.setHttpCookieStore(new HttpCookieStore.Empty());
-        http.setConnectTimeout(TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
+        http.setConnectTimeout(timeout.toMillis());
         // Disable the idle timeout, because streaming requests may be idle for hours.
         http.setIdleTimeout(0);
     }
@@ -110,7 +112,7 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     /**
-     * Sends a {@code GET} request and waits up to 5 s for the response headers.
+     * Sends a {@code GET} request and waits for the response headers.
      *
      * @param path the path and optional query
      * @param headers the request headers
@@ -119,7 +121,15 @@ public final class SidecarHttp implements AutoCloseable {
      * @throws IOException if the request fails or the status is not 200
      */
     public InputStream get(String path, Map<String, String> headers) throws IOException, InterruptedException {
-        Request request = request(path).headers(fields -> headers.forEach(fields::put));
+        return send(request(path).headers(fields -> headers.forEach(fields::put)));
+    }
+
+    /** Like {@link #get}, but the timeout also applies to the response body. */
+    public InputStream getDocument(String path) throws IOException, InterruptedException {
+        return send(request(path).timeout(timeout.toMillis(), TimeUnit.MILLISECONDS));
+    }
+
+    private InputStream send(Request request) throws IOException, InterruptedException {
         InputStreamResponseListener listener = new InputStreamResponseListener();
         request.send(listener);
         ResponseBody response = new ResponseBody(request, listener.getInputStream());
@@ -132,10 +142,10 @@ public final class SidecarHttp implements AutoCloseable {
         }
     }
 
-    private static void awaitHeaders(InputStreamResponseListener response, InputStream body)
+    private void awaitHeaders(InputStreamResponseListener response, InputStream body)
             throws IOException, InterruptedException {
         try {
-            Response headers = response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            Response headers = response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
             if (headers.getStatus() != HttpStatus.OK_200) {
                 String error = new String(body.readNBytes(MAX_ERROR_BYTES), StandardCharsets.UTF_8);
                 throw new IOException("server responded with " + headers.getStatus() + ": " + error.strip());
@@ -143,7 +153,7 @@ public final class SidecarHttp implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IOException(Failures.brief(e), e);
         } catch (TimeoutException e) {
-            throw new IOException("no response within " + TIMEOUT_SECONDS + " s", e);
+            throw new IOException("no response within " + timeout.toMillis() + " ms", e);
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.admin.config.SidecarAddress;
+import dev.rafthttp.testkit.Timeouts;
 import java.net.URI;
 import java.util.Optional;
 import org.eclipse.jetty.client.Request;
@@ -22,7 +23,8 @@ class SidecarHttpTest {
         "https://127.0.0.1:1, 127.0.0.1, 1",
     })
     void shouldTargetConfiguredHostAndPort(URI sidecar, String host, int port) {
-        Request request = new SidecarHttp(sidecar, Optional.empty(), Optional.empty()).request("/v1/tap?type=MsgApp");
+        Request request = new SidecarHttp(sidecar, Optional.empty(), Optional.empty(), Timeouts.LONG)
+                .request("/v1/tap?type=MsgApp");
 
         assertThat(request.getScheme()).isEqualTo(sidecar.getScheme());
         assertThat(request.getHost()).isEqualTo(host);
@@ -35,7 +37,7 @@ class SidecarHttpTest {
     @ValueSource(
             strings = {"ftp://h:1", "http://h", "http://:1", "unix:relative", "unix:/directory/", "h:1", "/socket"})
     void shouldRejectInvalidAddress(URI sidecar) {
-        assertThatThrownBy(() -> new SidecarHttp(sidecar, Optional.empty(), Optional.empty()))
+        assertThatThrownBy(() -> new SidecarHttp(sidecar, Optional.empty(), Optional.empty(), Timeouts.LONG))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("invalid address \"" + sidecar + "\": ");
     }

@@ -11,6 +11,7 @@ import dev.rafthttp.admin.client.TrustedCa;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;
 import java.io.IOException;
@@ -76,7 +77,8 @@ class ApiTlsTest {
     }
 
     private String getStatus(Optional<String> token, TestCa issuer, Map<String, String> headers) throws Exception {
-        try (SidecarHttp http = new SidecarHttp(url, token.map(secret -> () -> secret), Optional.of(trusted(issuer)))) {
+        try (SidecarHttp http =
+                new SidecarHttp(url, token.map(secret -> () -> secret), Optional.of(trusted(issuer)), Timeouts.LONG)) {
             http.start();
             try (InputStream responseBody = http.get("/v1/status", headers)) {
                 return new String(responseBody.readAllBytes(), StandardCharsets.UTF_8);
