@@ -6,7 +6,7 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.raftpb.Message;
 import java.util.List;
 
-/** Tells which part of its snapshot a MsgSnap carries, so that a part that is sent again counts once. */
+/** Recognizes the messages that request and carry the parts of a snapshot. */
 final class Chunks {
     /** The message is in a format whose parts cannot be told apart. */
     static final int UNKNOWN = -1;
@@ -26,7 +26,32 @@ final class Chunks {
     private static final int OFFER_FIELD = 3;
     private static final int CHUNK_INDEX_FIELD = 3;
 
+    // WIRE: the tags of MessageContext's two sequence numbers, and of chunk_request, which follows them.
+    private static final byte QUERY_TAG = 1 << 3;
+    private static final byte FLOW_CONTROL_TAG = 2 << 3;
+    private static final byte CHUNK_REQUEST_TAG = 4 << 3 | 2;
+
     private Chunks() {}
+
+    /**
+     * Returns whether a MsgAppResp requests a chunk. Its index is then that of the snapshot, which the sender does not
+     * have yet. Reads the bytes directly, because a parser would be allocated for every response.
+     */
+    static boolean isRequest(Message response) {
+        ByteString context = response.getContext();
+        boolean isInNumber = false;
+        for (int at = 0; at < context.size(); at++) {
+            byte next = context.byteAt(at);
+            if (isInNumber) {
+                isInNumber = next < 0;
+            } else if (next == QUERY_TAG || next == FLOW_CONTROL_TAG) {
+                isInNumber = true;
+            } else {
+                return next == CHUNK_REQUEST_TAG;
+            }
+        }
+        return false;
+    }
 
     /** Returns {@link #UNKNOWN}, {@link #OFFER}, or a positive number for each part that has data. */
     static int partOf(Message snapshot) {

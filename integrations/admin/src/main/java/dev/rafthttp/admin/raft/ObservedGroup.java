@@ -413,7 +413,7 @@ final class ObservedGroup {
         follower.responded();
         if (message.getType() == MessageType.MsgHeartbeatResp) {
             follower.heartbeatConfirmed();
-        } else if (!message.getReject()) {
+        } else if (!message.getReject() && !Chunks.isRequest(message)) {
             follower.matched(message.getIndex());
         }
         follower.committed(commit, committedAt);

@@ -394,4 +394,20 @@ class SnapshotsTest extends ObserverFixture {
         }
         assertThat(only().bytes()).isEqualTo(CHUNK + whole.getSerializedSize());
     }
+
+    @Test
+    void shouldKeepMatchIndexWhenFollowerRequestsChunk() {
+        observer = observer(Optional.of(A));
+        commit(0, A, 2, 1, B, C);
+        commit(0, A, 2, 701, B);
+        // The second byte of the sequence number equals the tag of a chunk request.
+        ByteString acknowledgement = ByteString.copyFrom(new byte[] {0x10, (byte) 0x81, 0x22});
+        ByteString request = acknowledgement.concat(ByteString.copyFrom(new byte[] {0x22, 0}));
+
+        send(C, A, message(MsgAppResp, 2).setIndex(INDEX).setContext(request));
+        assertThat(observer.status().followers().get(1).lagEntries()).contains(700L);
+
+        send(C, A, message(MsgAppResp, 2).setIndex(INDEX).setContext(acknowledgement));
+        assertThat(observer.status().followers().get(1).match()).contains(INDEX);
+    }
 }
