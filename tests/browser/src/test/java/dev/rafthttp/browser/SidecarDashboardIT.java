@@ -364,6 +364,12 @@ class SidecarDashboardIT extends SidecarFixture {
             assertThat(visible("#find-result")).containsText(result.getValue());
         }
         browser.screenshot("sidecar-1280-leaderless");
+
+        page.fill("#find-group", "33");
+        page.press("#find-group", "Enter");
+        assertThat(visible("#find-result")).containsText("Group 33 is led by anna");
+        a.close();
+        assertThat(visible("#find-result")).hasText("Group 33 has an unknown leader; it was led by anna");
     }
 
     @Test

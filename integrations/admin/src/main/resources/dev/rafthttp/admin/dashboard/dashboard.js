@@ -324,6 +324,7 @@ async function refresh(signal) {
   interruption = "";
   history.clockOffset = (Date.parse(status.raft.time) - Date.now()) / 1000;
   show();
+  repeatLookup();
 }
 
 function onEvent(kind, data, id) {
@@ -464,7 +465,7 @@ new ResizeObserver(show).observe($("who").parentElement);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", show);
 const nameOf = (id) => cluster?.nameOf(id) ?? id;
 tap(nameOf);
-findGroups(nameOf);
+const repeatLookup = findGroups(nameOf);
 
 for (;;) {
   await isShown();

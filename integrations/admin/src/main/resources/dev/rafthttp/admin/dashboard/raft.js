@@ -151,11 +151,12 @@ function showList(id, columns, rows, keyOf) {
   showTable($(id).querySelector("table"), columns, rows, keyOf);
 }
 
-function showGroups({ raft: { groups }, members, nameOf }) {
+function showGroups({ raft: { groups }, members, nameOf, isCurrent }) {
   $("groups").hidden = !groups;
   if (!groups) {
     return;
   }
+  $("find-result").hidden = !isCurrent;
   const { led, quiet, leaderless, unknown } = groups.states;
   const parts = [`${count(led)} with a leader`, `${count(leaderless)} without`, quiet > 0 && `${count(quiet)} quiet`];
   parts.push(
@@ -219,17 +220,34 @@ function describeGroup({ state, leader, lastLeader }, nameOf) {
   return (state === "leaderless" ? "has no leader" : "has an unknown leader") + was;
 }
 
-/** Looks up a group on request, because there may be too many for each status. */
+/**
+ * Looks up a group on request, because there may be too many for each status.
+ *
+ * @param {(id: string) => string} nameOf
+ * @returns {() => Promise<void>} repeats the last lookup, unless one is in flight
+ */
 export function findGroups(nameOf) {
-  $("find").onsubmit = async (event) => {
-    event.preventDefault();
-    const id = BigInt($("find-group").value).toString();
+  /** @type {string | undefined} */
+  let wanted;
+  let isInFlight = false;
+  const lookUp = async () => {
+    if (wanted === undefined || isInFlight) {
+      return;
+    }
+    isInFlight = true;
     const words = await fetchJson("v1/groups").then(({ groups }) => {
-      const found = groups.find((each) => each.group === id);
-      return `Group ${id} ${found ? describeGroup(found, nameOf) : "has sent no message here in five minutes"}`;
+      const found = groups.find((each) => each.group === wanted);
+      return `Group ${wanted} ${found ? describeGroup(found, nameOf) : "has sent no message here in five minutes"}`;
     }, failure);
+    isInFlight = false;
     write($("find-result"), words);
   };
+  $("find").onsubmit = (event) => {
+    event.preventDefault();
+    wanted = BigInt($("find-group").value).toString();
+    lookUp();
+  };
+  return lookUp;
 }
 
 export function showRaft(cluster) {
