@@ -41,7 +41,7 @@ paths:
         "200":
           description: |
             Events, for as long as the connection lasts. Each event is the lines `id: ID`, `event: NAME` and `data: JSON`, and an
-            empty line. The JSON is an Event, on one line.
+            empty line. The JSON is an Event, on one line. An idle stream carries a comment line every 15 s.
           content:
             text/event-stream:
               schema:
@@ -103,7 +103,8 @@ paths:
         "200":
           description: |
             Lines, for as long as the connection lasts: text or, with `Accept` of JSON, objects. A slow reader misses
-            lines, and receives the number of missed lines instead.
+            lines, and receives the number of missed lines instead. An idle stream carries an empty line every 15 s, or
+            in JSON a space before the next object.
           content:
             text/plain:
               schema:

@@ -20,15 +20,18 @@ public final class TapSpans {
 
     /** Reads the JSON lines of {@code GET /v1/tap} until the connection ends. */
     public void read(BufferedReader tap) {
-        tap.lines().map(line -> JsonParser.parseString(line).getAsJsonObject()).forEach(line -> {
-            if (line.has("missed")) {
-                open.clear();
-            } else {
-                onMessage(
-                        line.getAsJsonObject("message"),
-                        Instant.parse(line.get("time").getAsString()));
-            }
-        });
+        tap.lines()
+                .filter(line -> !line.isBlank())
+                .map(line -> JsonParser.parseString(line).getAsJsonObject())
+                .forEach(line -> {
+                    if (line.has("missed")) {
+                        open.clear();
+                    } else {
+                        onMessage(
+                                line.getAsJsonObject("message"),
+                                Instant.parse(line.get("time").getAsString()));
+                    }
+                });
     }
 
     private void onMessage(JsonObject message, Instant time) {

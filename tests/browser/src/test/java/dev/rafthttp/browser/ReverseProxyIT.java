@@ -24,8 +24,10 @@ import java.net.ConnectException;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -114,6 +116,27 @@ class ReverseProxyIT extends SidecarFixture {
 
             assertThat(rejection.url()).startsWith(url.toString());
             await().until(() -> log.warnings().toString().contains(error));
+        }
+    }
+
+    @Test
+    void shouldKeepIdleStreamsOpen() throws Exception {
+        startWithNode(optionsOfA());
+        // The default of 60 s would only make the test longer.
+        URI url = proxy("http://127.0.0.1", "/raft/", "proxy_read_timeout 25s;");
+
+        try (Chromium browser = new Chromium()) {
+            Page page = browser.page();
+            browser.open(url, 1280, ColorScheme.LIGHT);
+            page.waitForResponse("**/v1/tap", () -> page.click("#tap-button"));
+
+            await().pollInSameThread()
+                    .during(Duration.ofSeconds(35))
+                    .atMost(Duration.ofSeconds(45))
+                    .until(() -> page.locator("#tap-note").innerText().equals("0 messages"));
+
+            assertThat(browser.requests()).containsOnlyOnce(url.resolve("v1/events"), url.resolve("v1/tap"));
+            assertThat(browser.problems()).isEmpty();
         }
     }
 }

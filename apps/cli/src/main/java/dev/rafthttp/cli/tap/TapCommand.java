@@ -149,11 +149,16 @@ public final class TapCommand implements Callable<Integer> {
         long refreshed = System.nanoTime();
         BufferedReader reader = new BufferedReader(new InputStreamReader(lines, StandardCharsets.UTF_8));
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+            if (line.isBlank()) {
+                // A keep-alive.
+                continue;
+            }
             if (!json && System.nanoTime() - refreshed > REFRESH_NANOS && !names.namesAll(line)) {
                 names = refresh(names, client);
                 refreshed = System.nanoTime();
             }
-            out.writeBytes(((json ? line : names.replaceIds(line)) + "\n").getBytes(StandardCharsets.UTF_8));
+            out.writeBytes(
+                    ((json ? line.stripLeading() : names.replaceIds(line)) + "\n").getBytes(StandardCharsets.UTF_8));
             if (out.checkError()) {
                 // Standard output was closed, for example by "| head".
                 stop.countDown();

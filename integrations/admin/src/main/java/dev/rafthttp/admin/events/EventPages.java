@@ -44,6 +44,12 @@ public final class EventPages implements PagedResponse.Pages {
         return page.toString().getBytes(StandardCharsets.UTF_8);
     }
 
+    /** A comment, in the format of server-sent events. Without an empty line, it ends no event in a simple parser. */
+    @Override
+    public String keepAlive() {
+        return ": keep-alive\n";
+    }
+
     private void begin(StringBuilder page) {
         append(page, seen, "run", log.runData(previousRun));
         log.announced().stream()

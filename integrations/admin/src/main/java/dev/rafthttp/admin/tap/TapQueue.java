@@ -125,6 +125,12 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         return page.toByteArray();
     }
 
+    /** A reader of JSON parses every line, so it gets a space, which becomes leading white space of the next line. */
+    @Override
+    public String keepAlive() {
+        return format == TapLine.JSON ? " " : "\n";
+    }
+
     /**
      * Returns the partially written line, or starts a line for the next queued message. If messages were dropped before
      * that message, writes a notice to the page first. Returns null if nothing is queued.

@@ -103,7 +103,7 @@ export async function events(after, signal, onOpen, onData) {
       if (line === "") {
         onData(event.event, JSON.parse(event.data), event.id);
         event = {};
-      } else {
+      } else if (!line.startsWith(":")) {
         const colon = line.indexOf(": ");
         event[line.slice(0, colon)] = line.slice(colon + 2);
       }

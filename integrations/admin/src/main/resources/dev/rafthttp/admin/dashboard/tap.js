@@ -73,7 +73,8 @@ export function tap(name) {
   }
 
   function onLines(received) {
-    for (const line of received) {
+    // An empty line is a keep-alive.
+    for (const line of received.filter(Boolean)) {
       seen += 1;
       newest.unshift({ number: seen, line });
     }

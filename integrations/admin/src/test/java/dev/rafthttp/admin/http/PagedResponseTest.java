@@ -29,18 +29,33 @@ class PagedResponseTest {
     private final AtomicBoolean isTurn = new AtomicBoolean(true);
     private final AtomicInteger outOfTurn = new AtomicInteger();
 
-    private final class Paging extends Handler.Abstract {
+    private final class Paging extends Handler.Abstract implements PagedResponse.Pages {
+        private final Duration keepAliveInterval;
+
+        Paging(Duration keepAliveInterval) {
+            this.keepAliveInterval = keepAliveInterval;
+        }
+
+        @Override
+        public byte[] next() {
+            return nextPage();
+        }
+
+        @Override
+        public String keepAlive() {
+            return "keep-alive\n";
+        }
+
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
-            PagedResponse paged = new PagedResponse(
-                    request, response, callback, PagedResponseTest.this::next, turns::add, over -> {});
-            paged.open();
+            PagedResponse paged = new PagedResponse(request, response, callback, this, turns::add, over -> {});
+            paged.open(keepAliveInterval);
             opened.complete(paged);
             return true;
         }
     }
 
-    private byte[] next() {
+    private byte[] nextPage() {
         if (isTurn.getAndSet(false)) {
             return "page\n".getBytes(StandardCharsets.US_ASCII);
         }
@@ -49,7 +64,11 @@ class PagedResponseTest {
     }
 
     private static void awaitPage(RawConnection client) {
-        while (!client.line().equals("page")) {
+        awaitLine(client, "page");
+    }
+
+    private static void awaitLine(RawConnection client, String line) {
+        while (!client.line().equals(line)) {
             // Skip the headers and chunk sizes.
         }
     }
@@ -57,7 +76,7 @@ class PagedResponseTest {
     /** If one signal fetched several pages, a reader with continuous traffic could monopolize the page executor. */
     @Test
     void shouldFetchOnePagePerSignal() throws Exception {
-        ApiServer server = new ApiServer(url, new Paging(), Duration.ofMillis(100));
+        ApiServer server = new ApiServer(url, new Paging(Duration.ofHours(1)), Duration.ofMillis(100));
         server.start();
         try (RawConnection client = RawConnection.to(url)) {
             client.send("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -72,6 +91,24 @@ class PagedResponseTest {
             awaitPage(client);
 
             assertThat(outOfTurn).hasValue(0);
+        } finally {
+            server.close();
+        }
+    }
+
+    @Test
+    void shouldRepeatKeepAliveWhileIdle() throws Exception {
+        ApiServer server = new ApiServer(url, new Paging(Duration.ofMillis(10)), Duration.ofMillis(100));
+        server.start();
+        try (RawConnection client = RawConnection.to(url)) {
+            client.send("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            awaitPage(client);
+
+            for (int i = 0; i < 3; i++) {
+                Objects.requireNonNull(turns.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), "no page was scheduled")
+                        .run();
+                awaitLine(client, "keep-alive");
+            }
         } finally {
             server.close();
         }
