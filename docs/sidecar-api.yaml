@@ -842,10 +842,11 @@ components:
             `replica_failed`, `dialect_mismatch`,
             `no_leader`, `no_quorum`, `unrouted`, `certificate_expired`, `certificate_unusable`, `leaderless_groups`,
             `unreachable`, `unresponsive`, `snapshot_failing` and `snapshot_dir_full`. The warnings are `not_added`,
+            `connecting`,
             `certificate_untrusted`, `certificate_expiring` (in the last quarter of its lifetime, with less than 30
             days left), `tls_reload_failed`, `catching_up`, `lag`, `missing_peer`, `memory_pressure`,
             `queue_overflowing`, `stream_detached`, `limits_differ`, `no_node`, `leader_silent`, `fault_rule` and
-            `uninterpreted`.
+            `uninterpreted`. `removed` hides all others.
           type: string
         severity:
           enum: [critical, warning]
@@ -940,7 +941,8 @@ components:
         state:
           description: >-
             `led`: the leader is sending messages. `leaderless`: it has stepped down, or has been silent for 1 s while
-            it is unreachable or another member campaigns. `quiet`: no leader traffic for 10 s, and no campaign, as in
+            it is unreachable or another member campaigns. Pre-votes count only after two heartbeat intervals, and
+            those of a single other member after 10 s. `quiet`: no leader traffic for 10 s, and no campaign, as in
             a quiesced group. `unknown`: no leader or campaign has been seen since the local member started, or that
             member is down; also in a single-member cluster, and if the leader was removed and nobody campaigns.
           type: string
@@ -971,6 +973,9 @@ components:
           type: array
           items: {$ref: "#/components/schemas/RaftFollower"}
         unreachable: {$ref: "#/components/schemas/Ids"}
+        connecting:
+          description: The members whose first dial has neither succeeded nor failed. Absent if there is none.
+          $ref: "#/components/schemas/Ids"
         withoutNode:
           description: This member, while no node is attached.
           $ref: "#/components/schemas/Ids"

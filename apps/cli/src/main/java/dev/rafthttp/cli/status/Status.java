@@ -34,6 +34,7 @@ record Status(
             @Nullable Quorum quorum,
             List<Follower> followers,
             List<String> unreachable,
+            @Nullable List<String> connecting,
             @Nullable List<String> withoutNode,
             List<Election> elections,
             @Nullable List<Snapshot> snapshots,

@@ -180,6 +180,9 @@ final class StatusReport {
         if (raft.unreachable().contains(id)) {
             return "unreachable";
         }
+        if (streamOf(raft.connecting()).anyMatch(id::equals)) {
+            return "connecting";
+        }
         String suffix = raft.stale() ? " (stale)" : "";
         if (id.equals(raft.leader())) {
             return "leader" + suffix;

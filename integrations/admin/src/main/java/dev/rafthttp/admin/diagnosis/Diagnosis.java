@@ -83,6 +83,7 @@ public final class Diagnosis {
         SNAPSHOT_FAILING(true),
         SNAPSHOT_DIR_FULL(true),
         NOT_ADDED(false),
+        CONNECTING(false),
         CERTIFICATE_UNTRUSTED(false),
         CERTIFICATE_EXPIRING(false),
         TLS_RELOAD_FAILED(false),
@@ -204,6 +205,7 @@ public final class Diagnosis {
         }
         checkMembers(raft);
         raft.unknownTo().ifPresent(members -> notAdded(members, raft.notAdded().isPresent()));
+        raft.connecting().ifPresent(this::connecting);
         checkSnapshots(raft);
         checkLag(raft);
         transports.stream().findFirst().map(TransportStatus::memory).ifPresent(this::checkMemory);
@@ -211,9 +213,11 @@ public final class Diagnosis {
         return problems();
     }
 
-    /** Returns the problems recorded so far, most urgent first. */
+    /** Returns the problems recorded so far, most urgent first. A removal is the cause of all others, and hides them. */
     public List<Problem> problems() {
+        boolean isRemoved = found.stream().anyMatch(finding -> finding.kind == Kind.REMOVED);
         return found.stream()
+                .filter(finding -> !isRemoved || finding.kind == Kind.REMOVED)
                 .sorted(Comparator.comparing(Finding::kind).thenComparing(Finding::subject))
                 .map(Finding::toProblem)
                 .toList();
@@ -284,8 +288,16 @@ public final class Diagnosis {
         add(
                 Kind.NOT_ADDED,
                 (isUnknownToAll ? "This member has not been added to the cluster yet: its" : "This member's")
-                        + " ID is unknown to "
-                        + rejecting.stream().map(names).sorted().collect(Collectors.joining(", ")));
+                        + " ID is unknown to " + namesOf(rejecting));
+    }
+
+    private void connecting(List<MemberId> members) {
+        unavailable.addAll(members);
+        add(Kind.CONNECTING, "Connecting to " + namesOf(members));
+    }
+
+    private String namesOf(List<MemberId> members) {
+        return members.stream().map(names).sorted().collect(Collectors.joining(", "));
     }
 
     private void checkSnapshots(RaftStatus raft) {

@@ -5,6 +5,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.protocol.Rejection;
@@ -46,6 +47,9 @@ final class Links {
      */
     private static final long LIVENESS_TIMEOUT = TimeUnit.SECONDS.toNanos(3);
 
+    /** A relay dials only when a member requests a stream, so its first dial has no deadline but this one. */
+    private static final long FIRST_DIAL_TIMEOUT = Outages.SETTLING;
+
     private final Optional<MemberId> self;
     private final LongSupplier clock;
 
@@ -63,6 +67,9 @@ final class Links {
 
     @GuardedBy("this") private boolean isLocalMemberDown;
 
+    /** Whether a peer has reported that the local member was removed, which is final. */
+    @GuardedBy("this") private boolean isRemoved;
+
     /** Written with the lock held. */
     private volatile int epoch;
 
@@ -73,25 +80,34 @@ final class Links {
     /**
      * A snapshot of the known members and their reachability.
      *
+     * @param connecting the members whose first dial has neither succeeded nor failed
      * @param unknownTo the members that are running, but reject the local member because they do not know it
      * @param isNotAdded whether there is such a member, and no other has accepted the local member
-     * @param isLocalMemberDown whether the local member is unreachable, has no node or has not been added, so that no
-     *     messages pass
+     * @param isRemoved whether the local member has been removed. Nothing is then known about the others
+     * @param isLocalMemberDown whether the local member is unreachable, has no node or is not part of the cluster, so
+     *     that no messages pass
      * @param returnedAt when each reachable member last became so
      * @param epoch see {@link Links#epoch}
      */
     record View(
             Set<MemberId> members,
             Set<MemberId> unreachable,
+            Set<MemberId> connecting,
             Set<MemberId> withoutNode,
             Set<MemberId> unknownTo,
             boolean isNotAdded,
+            boolean isRemoved,
             boolean isLocalMemberDown,
             Map<MemberId, Long> returnedAt,
             int epoch) {
 
         boolean isReachable(MemberId member) {
             return returnedAt.containsKey(member);
+        }
+
+        /** Returns whether a member is not reachable yet, although nothing suggests that it has failed. */
+        boolean isPending(MemberId member) {
+            return connecting.contains(member) || unknownTo.contains(member);
         }
     }
 
@@ -174,6 +190,13 @@ final class Links {
             inbound.computeIfAbsent(link.to, any -> new ArrayList<>()).add(link);
         }
         lastSeenAt.keySet().retainAll(inbound.keySet());
+        if (isRemoved) {
+            returnedAt.clear();
+            outages.discardRecent(now);
+            setLocalMemberDown(true);
+            return new View(
+                    inbound.keySet(), Set.of(), Set.of(), Set.of(), Set.of(), false, true, true, Map.of(), epoch);
+        }
         Set<MemberId> unreachable = new TreeSet<>();
         inbound.forEach((member, to) -> {
             if (!isReachable(member, to, now)) {
@@ -190,7 +213,9 @@ final class Links {
         returnedAt.keySet().retainAll(reachable);
         reachable.forEach(member -> returnedAt.putIfAbsent(member, now));
         inbound.keySet().forEach(member -> reachability.accept(member, !unreachable.contains(member)));
-        unreachable.removeAll(unknownTo);
+        Set<MemberId> connecting = new TreeSet<>(unreachable);
+        connecting.removeIf(member -> !isConnecting(inbound.getOrDefault(member, List.of()), now));
+        Stream.of(unknownTo, connecting).forEach(unreachable::removeAll);
 
         Map<MemberId, Outages.Loss> losses = new HashMap<>();
         inbound.forEach((member, to) -> {
@@ -201,7 +226,9 @@ final class Links {
             if (down.isEmpty() && isTotal) {
                 down = to;
             }
-            if (!down.isEmpty() && !unknownTo.contains(member)) {
+            // A relay's first dial times out without an event, so its outage must already be open. It is hidden so far.
+            boolean isPending = unknownTo.contains(member) || (connecting.contains(member) && !isRelay());
+            if (!down.isEmpty() && !isPending) {
                 losses.put(member, loss(down, isTotal));
             }
         });
@@ -211,24 +238,43 @@ final class Links {
         self.ifPresent(linked::add);
         outages.update(losses, linked, unreachable, now);
         boolean isDown = isNotAdded || self.filter(this::isDown).isPresent();
-        if (isDown != isLocalMemberDown) {
-            isLocalMemberDown = isDown;
-            epoch = epoch + 1;
-        }
+        setLocalMemberDown(isDown);
         return new View(
                 inbound.keySet(),
                 unreachable,
+                connecting,
                 new TreeSet<>(withoutNode),
                 unknownTo,
                 isNotAdded,
+                false,
                 isDown,
                 Map.copyOf(returnedAt),
                 epoch);
     }
 
-    /** A relay has links from several members. Its peers reject it for lack of a route too, which it diagnoses itself. */
+    private synchronized void setLocalMemberDown(boolean isDown) {
+        if (isDown != isLocalMemberDown) {
+            isLocalMemberDown = isDown;
+            epoch = epoch + 1;
+        }
+    }
+
+    /** A relay has links from several members. So does a test cluster. */
+    private synchronized boolean isRelay() {
+        return links.stream().anyMatch(link -> !self.equals(Optional.of(link.from)));
+    }
+
+    private synchronized boolean isConnecting(List<Link> to, long now) {
+        return !to.isEmpty()
+                && to.stream()
+                        .allMatch(link -> !link.hasBeenUp
+                                && !link.isDialFailure
+                                && (now - link.startedAt < FIRST_DIAL_TIMEOUT || !isRelay()));
+    }
+
+    /** A relay's peers reject it for lack of a route too, which it diagnoses itself. */
     @GuardedBy("this") private Set<MemberId> unknownTo() {
-        boolean isRelay = links.stream().anyMatch(link -> !self.equals(Optional.of(link.from)));
+        boolean isRelay = isRelay();
         return links.stream()
                 .filter(link -> !isRelay && !link.isUp && link.isSenderUnknown)
                 .map(link -> link.to)
@@ -262,6 +308,7 @@ final class Links {
         @GuardedBy("Links.this") private final Set<StreamType> inbound = EnumSet.noneOf(StreamType.class);
 
         // Guarded by the enclosing instance, which Error Prone cannot check from outside this class.
+        private long startedAt;
         private boolean isActive;
         private boolean isUp;
         private boolean hasBeenUp;
@@ -302,6 +349,7 @@ final class Links {
                 synchronized (Links.this) {
                     links.remove(this);
                     links.add(this);
+                    startedAt = clock.getAsLong();
                     evaluate();
                 }
             }
@@ -345,6 +393,7 @@ final class Links {
                 // A canceled dial says nothing about the peer.
                 boolean isNewCause = !isCanceled && !(isDialFailure && Objects.equals(failure, cause.getMessage()));
                 if (isNewCause) {
+                    isRemoved |= cause instanceof RemovedMemberException && self.isPresent() && !isRelay();
                     failure = cause.getMessage();
                     isDialFailure = true;
                     isSenderUnknown = Rejection.behind(cause)

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,10 +31,10 @@ final class ObservedGroup {
     static final int MAX_MEMBERS = 64;
 
     /**
-     * How long a leader is still treated as the current leader after its last message, even if another member is
-     * campaigning. The value is a typical election timeout.
+     * How long a leader is still treated as the current leader after its last message, even if it is unreachable or
+     * another member is campaigning. The value is a typical election timeout.
      */
-    private static final long LEASE = TimeUnit.SECONDS.toNanos(1);
+    private static final long MIN_LEASE = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * Time without messages after which a leader or campaign is considered inactive. This is longer than several
@@ -89,6 +90,9 @@ final class ObservedGroup {
 
     @GuardedBy("this") private long leaderSeenAt;
 
+    /** The longest recent pause between a leader's messages, which is its heartbeat interval while the group is idle. */
+    @GuardedBy("this") private long heartbeatInterval;
+
     @GuardedBy("this") private boolean steppedDown;
 
     @GuardedBy("this") private Progress[] followers = NO_FOLLOWERS;
@@ -110,6 +114,9 @@ final class ObservedGroup {
 
     /** The election in progress, or null. */
     @GuardedBy("this") private @Nullable ObservedElection election;
+
+    /** The last election, if it consisted of pre-votes and failed. A repetition replaces it in the timeline. */
+    @GuardedBy("this") private @Nullable ObservedElection failedPreVote;
 
     @GuardedBy("this") private long candidate;
 
@@ -265,9 +272,13 @@ final class ObservedGroup {
         }
         if (message.getTerm() > leaderTerm || !isLeader(from)) {
             leaderChanged(new MemberId(from), message.getTerm(), now);
-        } else if (now - campaignedAt > STALE) {
-            electionFailed();
-            electionTerm = 0;
+        } else {
+            measureHeartbeatInterval(now - leaderSeenAt);
+            if (now - campaignedAt > STALE || (election != null && electionTerm == 0)) {
+                // Pre-votes that the leader has outlasted must not become the start of a later election.
+                electionFailed();
+                electionTerm = 0;
+            }
         }
         leaderSeenAt = now;
         isKnown = true;
@@ -287,6 +298,14 @@ final class ObservedGroup {
         }
     }
 
+    @GuardedBy("this") private void measureHeartbeatInterval(long pause) {
+        // A pause during which somebody campaigned, or the group was quiesced, was not a regular one.
+        if (isLeaderConfirmed && election == null && pause <= STALE) {
+            // Decay slowly, so that one stall of the leader is forgotten, but a short burst of entries is not.
+            heartbeatInterval = Math.max(pause, heartbeatInterval - pause / 8);
+        }
+    }
+
     @GuardedBy("this") private void leaderChanged(MemberId next, long term, long now) {
         if (election == null && leader != null) {
             beginElection(now);
@@ -296,6 +315,7 @@ final class ObservedGroup {
             timeline.won();
         }
         election = null;
+        failedPreVote = null;
         electionTerm = 0;
         if (leader != null && commit > 0) {
             // The previous leader has every entry that it reported as committed.
@@ -319,6 +339,12 @@ final class ObservedGroup {
     @GuardedBy("this") private void electionFailed() {
         if (election != null && leader != null) {
             election.end(leader, leaderTerm, false);
+            if (electionTerm == 0) {
+                if (failedPreVote != null && failedPreVote.isOnlyPreVoteOf(new MemberId(candidate))) {
+                    timeline.remove(failedPreVote);
+                }
+                failedPreVote = election;
+            }
             election = null;
             electionTerm = 0;
         }
@@ -407,9 +433,6 @@ final class ObservedGroup {
         if (follower == null || message.getTerm() != leaderTerm || !isLeader(to)) {
             return;
         }
-        if (from == candidate && leaderSeenAt >= campaignedAt && electionTerm == 0) {
-            electionFailed();
-        }
         follower.responded();
         if (message.getType() == MessageType.MsgHeartbeatResp) {
             follower.heartbeatConfirmed();
@@ -445,7 +468,7 @@ final class ObservedGroup {
     /** @param self the local member, if any */
     synchronized View view(Links.View links, Optional<MemberId> self, long now) {
         discardOutdated(links.epoch(), now);
-        State state = state(links, now);
+        State state = state(links, self, now);
         if (state == State.LEADERLESS
                 && self.isPresent()
                 && (isCatchingUp(self.get().value(), now) || isAwaitingLeader(self.get(), links, now))) {
@@ -462,8 +485,11 @@ final class ObservedGroup {
         for (Progress follower : followers) {
             boolean isCatchingUp = isCatchingUp(follower.member().value(), now);
             boolean isAddressed = isCatchingUp || leaderSeenAt - follower.addressedAt() < STALE;
-            long returnedAt = links.returnedAt().getOrDefault(follower.member(), 0L);
-            boolean isExpected = links.isReachable(follower.member()) && (isAddressed || now - returnedAt < STALE);
+            boolean isPending = links.isPending(follower.member());
+            // No response is due from a member whose link has yet to open.
+            long returnedAt = isPending ? now : links.returnedAt().getOrDefault(follower.member(), 0L);
+            boolean isExpected =
+                    (isPending || links.isReachable(follower.member())) && (isAddressed || now - returnedAt < STALE);
             // In groups other than 0, a replica can be removed without a change in the cluster membership.
             boolean hasLeft = !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || isStale));
             if (follower.isVisible() && !hasLeft) {
@@ -490,18 +516,33 @@ final class ObservedGroup {
 
     /** Returns whether the local member has just returned, and campaigns only because no leader has addressed it yet. */
     @GuardedBy("this") private boolean isAwaitingLeader(MemberId self, Links.View links, long now) {
-        MemberId expected = isLeaderConfirmed ? leader : null;
-        return election != null
-                && !steppedDown
-                && election.isOnlyPreVoteOf(self)
-                && links.returnedAt().entrySet().stream()
-                        .filter(link -> expected == null
-                                ? !link.getKey().equals(self)
-                                : link.getKey().equals(expected))
-                        .anyMatch(link -> now - link.getValue() < CONTACT_TIMEOUT);
+        if (election == null || steppedDown || !election.isOnlyPreVoteOf(self)) {
+            return false;
+        }
+        Predicate<MemberId> isNew = member -> links.isPending(member)
+                || (links.isReachable(member) && now - links.returnedAt().getOrDefault(member, 0L) < CONTACT_TIMEOUT);
+        if (isLeaderConfirmed && leader != null) {
+            return isNew.test(leader);
+        }
+        // Behind a sidecar, the node can return while the links stay up.
+        return links.members().stream()
+                .filter(member -> !member.equals(self))
+                .anyMatch(member -> isNew.test(member) || (isNew.test(self) && links.isReachable(member)));
     }
 
-    @GuardedBy("this") private State state(Links.View links, long now) {
+    /** Returns how long the leader must have been silent for the current election to show that it is gone. */
+    @GuardedBy("this") private long lease(Optional<MemberId> self) {
+        if (election == null || electionTerm > 0) {
+            return MIN_LEASE;
+        }
+        // A member that has restarted asks for pre-votes whether or not there is a leader.
+        MemberId asking = new MemberId(candidate);
+        return election.isOnlyPreVoteOf(asking) && !self.equals(Optional.of(asking))
+                ? STALE
+                : Math.max(MIN_LEASE, Math.min(STALE, 2 * heartbeatInterval));
+    }
+
+    @GuardedBy("this") private State state(Links.View links, Optional<MemberId> self, long now) {
         if (links.isLocalMemberDown()) {
             return State.UNKNOWN;
         }
@@ -510,11 +551,12 @@ final class ObservedGroup {
             return isCampaigning ? State.LEADERLESS : State.UNKNOWN;
         }
         long silence = now - leaderSeenAt;
-        if (isCampaigning && (steppedDown || (silence > LEASE && campaignedAt > leaderSeenAt))) {
+        if (isCampaigning && (steppedDown || (silence > lease(self) && campaignedAt > leaderSeenAt))) {
             return State.LEADERLESS;
         }
         if (!links.isReachable(leader)
-                && (silence > LEASE || links.withoutNode().contains(leader))) {
+                && !links.isPending(leader)
+                && (silence > MIN_LEASE || links.withoutNode().contains(leader))) {
             // Nobody campaigns. The leader may have left a group that was deleted, or that has moved elsewhere.
             return id == 0 && links.members().contains(leader) ? State.LEADERLESS : State.UNKNOWN;
         }

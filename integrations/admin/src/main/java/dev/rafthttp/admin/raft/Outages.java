@@ -24,7 +24,7 @@ final class Outages {
      * Time allowed for all links to change state after a member starts or stops. If only some of a member's links fail,
      * the failure is not reported until it has lasted this long.
      */
-    private static final long SETTLING = TimeUnit.SECONDS.toNanos(3);
+    static final long SETTLING = TimeUnit.SECONDS.toNanos(3);
 
     /** If a member fails again within this time after an outage, the failure is treated as part of that outage. */
     private static final long SAME_OUTAGE = TimeUnit.SECONDS.toNanos(5);
@@ -108,6 +108,12 @@ final class Outages {
                 outage.cause.update(loss.reason(), loss.isDialFailure(), now);
             }
         });
+    }
+
+    /** Discards the open outages and those that have just ended, because the local member's removal caused them. */
+    void discardRecent(long now) {
+        open.clear();
+        past.removeIf(outage -> now - outage.endedAt < SAME_OUTAGE);
     }
 
     /** Reopens and returns the member's previous outage if it ended recently. Otherwise returns {@code next}. */

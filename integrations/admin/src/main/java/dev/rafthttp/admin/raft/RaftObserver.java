@@ -198,6 +198,7 @@ public final class RaftObserver {
                 quorum(group, members),
                 group.followers(),
                 List.copyOf(members.unreachable()),
+                Optional.of(List.copyOf(members.connecting())).filter(ids -> !ids.isEmpty()),
                 List.copyOf(members.withoutNode()),
                 Optional.of(List.copyOf(members.unknownTo())).filter(ids -> !ids.isEmpty()),
                 Optional.of(true).filter(any -> members.isNotAdded()),
@@ -236,6 +237,7 @@ public final class RaftObserver {
         // A relay has no streams while its local member is down, whereas a sidecar keeps its outbound ones.
         if (!group.isKnown()
                 || members.isNotAdded()
+                || members.isRemoved()
                 || self.filter(members.unreachable()::contains).isPresent()) {
             return Optional.empty();
         }
@@ -250,6 +252,10 @@ public final class RaftObserver {
                     .forEach(connected::remove);
         }
         int needed = voters.size() / 2 + 1;
+        long pending = voters.stream().filter(members::isPending).count();
+        if (connected.size() < needed && connected.size() + pending >= needed) {
+            return Optional.empty();
+        }
         return Optional.of(new RaftStatus.Quorum(
                 voters.size(), needed, connected.size(), connected.size() - needed, known.isEmpty()));
     }

@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param uninterpreted the number of messages observed, if none of them revealed any Raft state
  * @param lastLeader the previous leader, while there is no current leader
  * @param silentSeconds the time since the last leader message, unless the state is {@code led}
+ * @param connecting the members whose first dial has neither succeeded nor failed, if there are any
  * @param withoutNode the members whose local sidecar has no node
  * @param unknownTo the members that reject the local member because they do not know it, if there are any
  * @param notAdded true if there is such a member, and no other has accepted the local member; otherwise absent
@@ -40,6 +41,7 @@ public record RaftStatus(
         Optional<Quorum> quorum,
         List<Follower> followers,
         List<MemberId> unreachable,
+        Optional<List<MemberId>> connecting,
         List<MemberId> withoutNode,
         Optional<List<MemberId>> unknownTo,
         Optional<Boolean> notAdded,
@@ -61,7 +63,7 @@ public record RaftStatus(
         QUIET,
         /**
          * The leader has stepped down, or it has stopped sending messages and is either unreachable or being challenged
-         * by a candidate.
+         * by a candidate. Another member's pre-vote alone is no such challenge.
          */
         @SerializedName("leaderless")
         LEADERLESS;

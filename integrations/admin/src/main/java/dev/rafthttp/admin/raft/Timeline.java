@@ -26,6 +26,10 @@ final class Timeline {
         }
     }
 
+    synchronized void remove(ObservedElection election) {
+        elections.remove(election);
+    }
+
     /** Counts a successful election. */
     void won() {
         won.increment();

@@ -126,11 +126,17 @@ function showNumbers() {
 
 const LANES = ["msgapp", "message", "pipeline"];
 
-function laneState([name, lane]) {
+/**
+ * @param {{state: string}} link a detached lane is a failure only if its link has failed
+ * @param {[string, object]} row the name and the status of a lane
+ * @returns {string[]} the state, the word and the remarks
+ */
+function laneState(link, [name, lane]) {
   const isPost = name === "pipeline";
   const { compression, checksums } = lane.encoding;
   const features = [lane.batched && "batched", compression, checksums && "checksums"].filter(Boolean).join(", ");
-  const attachment = !cluster.isCurrent ? ["", "unknown"] : lane.attached ? ["good", "attached"] : ["bad", "detached"];
+  const detached = [link.state, "detached"];
+  const attachment = !cluster.isCurrent ? ["", "unknown"] : lane.attached ? ["good", "attached"] : detached;
   const remarks = (isPost || lane.attached) && features ? [features] : [];
   if (lane.lastFailure) {
     remarks.push(`last failure at ${time(new Date(lane.lastFailure.time))}: ${cluster.plain(lane.lastFailure.reason)}`);
@@ -148,7 +154,7 @@ function laneColumns(link) {
       : "–";
   return [
     { title: "Lane", show: text(([name]) => name) },
-    { title: "State", show: stated(laneState) },
+    { title: "State", show: stated((row) => laneState(link, row)) },
     number("Sent", (lane) => count(lane.sent)),
     // Streams in etcd's dialect have no acknowledgments. POST requests are acknowledged by their responses, but a relay
     // does not count those.

@@ -149,6 +149,8 @@ export function clusterOf(status, isCurrent) {
   cluster.raft = { ...status.raft, stale: status.raft.stale || !isCurrent };
   cluster.problems = status.problems.map((each) => ({ ...each, message: withLocalTimes(each.message) }));
   cluster.dropped = status.dropped;
+  // In a relay's status, this field lists other members.
+  cluster.isRemoved = Boolean(cluster.self && status.removed);
   cluster.isCatchingUp = (id) =>
     isCurrent && status.raft.snapshots.some((each) => each.catchingUp && each.to === id && !each.group);
   cluster.nameOf = (id) => cluster.names.get(id) || status.names?.[id] || id;
@@ -158,24 +160,29 @@ export function clusterOf(status, isCurrent) {
   const byName = (a, b) => cluster.nameOf(a).localeCompare(cluster.nameOf(b), "en", { numeric: true });
   const members = [...cluster.names.keys()].sort((a, b) => (b === cluster.self) - (a === cluster.self) || byName(a, b));
   cluster.links.sort((a, b) => byName(a.from, b.from) || byName(a.to, b.to));
-  const { unreachable, withoutNode } = status.raft;
+  const { unreachable, withoutNode, connecting } = status.raft;
+  const isKnown = isCurrent && !cluster.isRemoved;
+  const isDown = (id) => unreachable.includes(id) || withoutNode.includes(id);
   cluster.members = members.map((id) => ({
     id,
     name: cluster.nameOf(id),
-    state: !isCurrent ? "" : unreachable.includes(id) || withoutNode.includes(id) ? "bad" : "good",
+    state: !isKnown ? "" : isDown(id) ? "bad" : connecting?.includes(id) ? "warn" : "good",
   }));
   for (const each of cluster.links) {
-    [each.state, each.word] = isCurrent ? stateOf(each, status.raft) : ["", "unknown"];
+    [each.state, each.word] = isKnown ? stateOf(each, status.raft) : ["", isCurrent ? "removed" : "unknown"];
   }
   return cluster;
 }
 
-function stateOf(link_, { unreachable, withoutNode, unknownTo }) {
+function stateOf(link_, { unreachable, withoutNode, unknownTo, connecting }) {
   if (unknownTo?.includes(link_.to)) {
     return ["warn", "not added yet"];
   }
   if (unreachable.includes(link_.to) || unreachable.includes(link_.from)) {
     return ["bad", "unreachable"];
+  }
+  if (connecting?.includes(link_.to) || connecting?.includes(link_.from)) {
+    return ["warn", "connecting"];
   }
   if (withoutNode.includes(link_.from)) {
     return ["warn", "no local node"];

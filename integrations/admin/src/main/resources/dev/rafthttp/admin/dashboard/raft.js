@@ -48,8 +48,8 @@ function quorumFact({ quorum, stale }, staleness) {
 }
 
 function showFacts(cluster) {
-  const { raft, isCurrent } = cluster;
-  $("raft").hidden = !raft.quorum && !raft.lastLeader;
+  const { raft, isCurrent, isRemoved } = cluster;
+  $("raft").hidden = isRemoved || (!raft.quorum && !raft.lastLeader);
   const staleness = !raft.stale ? "" : isCurrent ? `stale for ${span(raft.silentSeconds)}` : "stale";
   const state = raft.stale ? "stale" : "";
   showFact("leader", ...leaderFact(cluster, staleness));
@@ -124,6 +124,8 @@ function cause({ initiator, transfer, previousLeader, silentSeconds }, name) {
 
 function showElections({ raft, nameOf }) {
   $("elections").hidden = raft.state === "unknown" && !raft.groups && raft.elections.length === 0;
+  const isLeaderless = (id) =>
+    id === "0" ? raft.state === "leaderless" : raft.groups?.withoutLeader.some((each) => each.group === id);
   const make = ({ started }) =>
     element(
       "li",
@@ -139,7 +141,8 @@ function showElections({ raft, nameOf }) {
     make,
     (row, each) => {
       const [state, words] = outcome(each, nameOf);
-      mark(row, "data-state", state);
+      // A campaign is no failure while the group still has its leader.
+      mark(row, "data-state", state === "bad" && !isLeaderless(each.group) ? "warn" : state);
       write(row.querySelector("b"), raft.groups ? `Group ${each.group}: ${words}` : words);
       write(row.querySelector("small"), cause(each, nameOf));
     },

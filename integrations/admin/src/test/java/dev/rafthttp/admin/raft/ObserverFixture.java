@@ -6,6 +6,8 @@ import static dev.rafthttp.raftpb.MessageType.MsgAppResp;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestStatuses;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 
 /** Provides an observer with a virtual clock and three connected members. */
 abstract class ObserverFixture {
@@ -31,19 +34,38 @@ abstract class ObserverFixture {
 
     /** Creates an observer. If {@code self} is present, only that member's links are observed. */
     final RaftObserver observer(Optional<MemberId> self) {
+        RaftObserver created = unconnected(
+                self, (from, to) -> self.map(List.of(from, to)::contains).orElse(true));
+        connect();
+        return created;
+    }
+
+    /** Observes one member's own transport, whose first dials are still in flight. */
+    final void startMember(MemberId self) {
+        observer = unconnected(Optional.of(self), (from, to) -> from.equals(self));
+    }
+
+    final void connect() {
+        links.values().forEach(link -> link.onEvent(new PeerEvent.ActiveChanged(true)));
+        pass(60_000);
+    }
+
+    final void failDial(MemberId from, MemberId to, RaftTransportException cause) {
+        links.get(List.of(from, to)).onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, cause, false));
+    }
+
+    private RaftObserver unconnected(Optional<MemberId> self, BiPredicate<MemberId, MemberId> isObserved) {
         RaftObserver created = new RaftObserver(self, () -> now);
         links.clear();
         for (MemberId from : ALL) {
             for (MemberId to : ALL) {
-                if (!from.equals(to) && self.map(List.of(from, to)::contains).orElse(true)) {
+                if (!from.equals(to) && isObserved.test(from, to)) {
                     PeerListener link = created.linksOf(from).forPeer(to);
                     link.onEvent(new PeerEvent.Started(() -> status(to)));
                     links.put(List.of(from, to), link);
                 }
             }
         }
-        links.values().forEach(link -> link.onEvent(new PeerEvent.ActiveChanged(true)));
-        pass(60_000);
         return created;
     }
 
