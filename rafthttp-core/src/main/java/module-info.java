@@ -43,6 +43,7 @@ module dev.rafthttp.core {
             dev.rafthttp.dashboard,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.health to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;

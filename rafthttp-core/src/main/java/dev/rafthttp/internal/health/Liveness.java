@@ -6,14 +6,11 @@ import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Rejection;
-import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.spi.PeerEvent;
-import java.net.ConnectException;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,11 +76,12 @@ final class Liveness {
                 && !dial.canceled()
                 && !FailureReason.isLocal(dial.cause())) {
             Optional<Rejection> response = Rejection.behind(dial.cause());
-            if (response.filter(Liveness::hasNoNode).isPresent()) {
+            OutageKind kind = OutageKind.ofDial(dial.cause()).orElse(null);
+            if (kind == OutageKind.NODE) {
                 // A sidecar keeps its outbound streams, so they prove nothing.
                 return downIf(true);
             }
-            if (response.map(Rejection::meansDown).orElseGet(() -> isRefused(dial.cause()))) {
+            if (response.map(Rejection::meansDown).orElse(kind == OutageKind.PROCESS)) {
                 failedDials = CONCLUSIVE_FAILURES;
             } else if (response.isEmpty()) {
                 failedDials = Math.min(failedDials + 1, CONCLUSIVE_FAILURES);
@@ -92,15 +90,6 @@ final class Liveness {
             return false;
         }
         return downIf(failedDials == CONCLUSIVE_FAILURES && streams.isEmpty());
-    }
-
-    private static boolean hasNoNode(Rejection response) {
-        return response.isFromMember() && response.reason() == RejectionReason.NO_NODE;
-    }
-
-    private static boolean isRefused(Throwable failure) {
-        return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
-                .anyMatch(ConnectException.class::isInstance);
     }
 
     /** Records the incarnation that has responded, or whose request has been admitted. */

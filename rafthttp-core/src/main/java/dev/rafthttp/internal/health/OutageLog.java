@@ -25,7 +25,8 @@ import org.slf4j.event.Level;
 
 /**
  * Logs one line when a peer becomes unreachable and one when it recovers, regardless of how many streams, dials and
- * messages fail in between. The first line is a warning, unless the peer has shut down cleanly.
+ * messages fail in between. The first line is a warning, unless the peer has shut down cleanly. A further line follows
+ * only if another part of the peer fails, or it rejects a dial.
  *
  * <p>The caller decides when the peer is down: {@link PeerHealth} for one link, and the relay for all links to a
  * member. Thread-safe.
@@ -56,6 +57,7 @@ public final class OutageLog {
     private final long toleranceNanos;
     private final Level warn;
     private final Level info;
+    private final boolean isSidecar;
     private final RateLimitedLogger limiter;
     private final LongAdder dropped = new LongAdder();
 
@@ -73,7 +75,12 @@ public final class OutageLog {
         boolean hasLoggedShutdown;
         boolean hasWarned;
 
-        /** The warning about a lost stream, during the grace period. */
+        /** What the last conclusive dial has shown, and the last kind that a line has stated. */
+        @Nullable OutageKind kind;
+
+        @Nullable OutageKind loggedKind;
+
+        /** Why a stream was lost, during the grace period. */
         @Nullable String deferred;
 
         boolean isLogged() {
@@ -84,8 +91,10 @@ public final class OutageLog {
     /**
      * @param level WARN, or DEBUG if the application logs outages itself
      * @param tolerance how long dials may fail before anything is logged
+     * @param isSidecar see {@link OutageKind#describe}
      */
-    public OutageLog(MemberId peer, Scheduler clock, Level level, Duration tolerance) {
+    public OutageLog(MemberId peer, Scheduler clock, Level level, Duration tolerance, boolean isSidecar) {
+        this.isSidecar = isSidecar;
         this.toleranceNanos = tolerance.toNanos();
         this.peer = peer;
         this.clock = clock;
@@ -113,17 +122,17 @@ public final class OutageLog {
     synchronized void streamLost(Throwable cause) {
         if (ongoing == null) {
             Outage outage = outage();
-            String reason = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
-            outage.deferred = "lost connection to peer " + peer + ": " + reason + "; reconnecting";
+            outage.deferred = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
             clock.schedule(() -> endGrace(outage), GRACE_NANOS);
         }
     }
 
     private synchronized void endGrace(@Nullable Outage outage) {
         if (outage != null && outage.deferred != null) {
-            String line = outage.deferred;
+            // A closed stream shows only that the peer is gone. The dials since then show why.
+            String reason = outage.kind == null ? outage.deferred : outage.kind.describe(isSidecar, false);
             outage.deferred = null;
-            failed(line);
+            failed("lost connection to peer " + peer + ": " + reason + "; reconnecting");
         }
     }
 
@@ -138,13 +147,26 @@ public final class OutageLog {
         }
         String line = cause.getMessage() + "; retrying";
         if (!isRejection(cause)) {
+            OutageKind.ofDial(cause).filter(OutageKind::isConclusive).ifPresent(kind -> outage.kind = kind);
             failed(line);
+            logChangeOfKind(outage);
         } else if (!outage.hasWarned) {
             outage.rejections.add(line);
             outage.deferred = null;
             outage.hasWarned = limiter.log(warn, "{}", line);
         } else if (outage.rejections.size() < MAX_REJECTIONS && outage.rejections.add(line)) {
             Log.at(info, LOG, "{}", line);
+        }
+    }
+
+    private void logChangeOfKind(Outage outage) {
+        OutageKind kind = outage.kind;
+        if (kind != null
+                && kind != outage.loggedKind
+                && outage.isLogged()
+                && limiter.forReason(kind)
+                        .log(info, "peer {} is still unreachable: {}", peer, kind.describe(isSidecar, false))) {
+            outage.loggedKind = kind;
         }
     }
 
@@ -170,7 +192,8 @@ public final class OutageLog {
     }
 
     void silent(long nanos) {
-        failed("peer " + peer + " has been silent for " + TimeUnit.NANOSECONDS.toMillis(nanos) + " ms");
+        failed("peer " + peer + " has been silent for " + TimeUnit.NANOSECONDS.toMillis(nanos) + " ms, "
+                + OutageKind.SILENCE_CAUSES);
     }
 
     /** Logs the first line of an outage, unless it has been logged or deferred. */
@@ -179,7 +202,10 @@ public final class OutageLog {
         if (outage.isLogged() || outage.deferred != null) {
             return;
         }
+        outage.loggedKind = outage.kind;
         if (gracefulCloseNanos != null && outage.startNanos - gracefulCloseNanos < SHUTDOWN_NANOS) {
+            outage.kind = OutageKind.PROCESS;
+            outage.loggedKind = OutageKind.PROCESS;
             outage.hasLoggedShutdown = true;
             Log.at(info, LOG, "peer {} has shut down", peer);
         } else {

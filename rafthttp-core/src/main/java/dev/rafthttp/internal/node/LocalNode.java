@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks the Raft node that is attached to a transport, and the transport's {@link Incarnation}. Thread-safe. */
 public final class LocalNode {
+    private final boolean isSeparate;
     private volatile Attachment current;
 
     /**
@@ -42,7 +43,13 @@ public final class LocalNode {
 
     /** @param node the node that is attached at first, or null for none */
     public LocalNode(String process, @Nullable RaftNode node) {
+        isSeparate = node == null;
         current = new Attachment(new Incarnation(process, 0), node);
+    }
+
+    /** Returns whether the node attaches from another process, as it does to a sidecar. */
+    public boolean isSeparate() {
+        return isSeparate;
     }
 
     /** Returns the attachment of a stream, post or upload that begins now. */

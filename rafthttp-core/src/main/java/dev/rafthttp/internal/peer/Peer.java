@@ -114,7 +114,8 @@ public final class Peer {
                 environment.listeners(),
                 environment.reports(),
                 environment.scheduler(),
-                environment.hooks().outageLevel());
+                environment.hooks().outageLevel(),
+                environment.node().isSeparate());
         this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
         this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
 

@@ -7,9 +7,16 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
+import dev.rafthttp.internal.protocol.Rejection.Origin;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.testkit.LogLines;
+import java.io.EOFException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.event.Level;
@@ -18,7 +25,7 @@ class OutageLogTest {
     private static final PeerException REFUSED = PeerException.unreachable("connection refused");
 
     private final VirtualScheduler clock = new VirtualScheduler();
-    private final OutageLog outages = new OutageLog(new MemberId(0xb), clock, Level.WARN, Duration.ofSeconds(1));
+    private final OutageLog outages = new OutageLog(new MemberId(0xb), clock, Level.WARN, Duration.ofSeconds(1), true);
     private final LogLines log = LogLines.of(OutageLog.class);
 
     @AfterEach
@@ -103,5 +110,24 @@ class OutageLogTest {
         outages.reached();
 
         assertThat(lines()).endsWith("INFO connected to peer b after 2000 ms (1 message dropped)");
+    }
+
+    @Test
+    void shouldNameFailedPartWhenNodeAndThenSidecarDie() {
+        OutageLog immediate = new OutageLog(new MemberId(0xb), clock, Level.WARN, Duration.ZERO, true);
+        Rejection noNode = new Rejection(Origin.MEMBER, RejectionReason.NO_NODE, 503, Map.of(), "", "");
+
+        immediate.streamLost(new EOFException());
+        for (Exception cause : List.of(new RejectedException(noNode), new ConnectException())) {
+            for (int i = 0; i < 20; i++) {
+                immediate.dialFailed(PeerException.unreachable("dial failed", cause));
+                clock.advance(Duration.ofMillis(100));
+            }
+        }
+
+        assertThat(lines())
+                .containsExactly(
+                        "WARN lost connection to peer b: its node is down while its sidecar is running; reconnecting",
+                        "INFO peer b is still unreachable: its sidecar is down");
     }
 }

@@ -105,7 +105,10 @@ class OutageLoggingTest {
 
         etcd.peer.events().emit(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.OUTBOUND));
         etcd.peer.health().checkSilence(silence.toNanos(), true);
-        assertThat(log.texts()).containsExactly("connected to peer 2", "peer 2 has been silent for 60000 ms");
+        assertThat(log.texts())
+                .containsExactly(
+                        "connected to peer 2",
+                        "peer 2 has been silent for 60000 ms, because of the network, its host or a hung process");
 
         etcd.peer.health().checkSilence(0, true);
         assertThat(log.texts()).hasSize(3).last().asString().startsWith("connected to peer 2 after");

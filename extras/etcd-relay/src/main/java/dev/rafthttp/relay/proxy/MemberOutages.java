@@ -27,7 +27,7 @@ final class MemberOutages {
     }
 
     void add(MemberId member) {
-        logs.computeIfAbsent(member, id -> new OutageLog(id, scheduler, Level.WARN, TOLERANCE));
+        logs.computeIfAbsent(member, id -> new OutageLog(id, scheduler, Level.WARN, TOLERANCE, false));
     }
 
     void forget(MemberId member) {

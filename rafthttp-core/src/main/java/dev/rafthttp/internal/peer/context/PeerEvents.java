@@ -50,6 +50,7 @@ public final class PeerEvents {
     /**
      * @param dialect determines which member dials the peer's streams
      * @param outageLevel WARN, or DEBUG if the application logs outages itself
+     * @param isSidecar whether the local node is in another process. The same is then assumed of a push peer
      */
     public PeerEvents(
             TransportConfig config,
@@ -58,12 +59,14 @@ public final class PeerEvents {
             Listeners listeners,
             RaftReports reports,
             Scheduler scheduler,
-            Level outageLevel) {
+            Level outageLevel,
+            boolean isSidecar) {
         this.local = config.memberId();
         this.peer = peer;
         this.listeners = listeners.forPeer(peer);
         this.stats = new PeerStats(scheduler, this.listeners);
-        OutageLog outages = new OutageLog(peer, scheduler, outageLevel, Duration.ZERO);
+        OutageLog outages =
+                new OutageLog(peer, scheduler, outageLevel, Duration.ZERO, isSidecar && dialect == Dialect.PUSH);
         PeerReports toRaft = new PeerReports(peer, reports, this.listeners, scheduler);
         this.health = new PeerHealth(config, dialect, scheduler, stats::received, outages, toRaft, this.listeners);
         this.observers = List.of(new PeerLog(local, peer, health, outages, scheduler), this.listeners, toRaft);

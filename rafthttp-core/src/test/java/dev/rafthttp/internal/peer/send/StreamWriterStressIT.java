@@ -241,7 +241,8 @@ class StreamWriterStressIT {
                     new Listeners(List.<TransportListener>of(id -> this::record), scheduler),
                     new RaftReports(PeerFixture.node(new RecordingCallback()), Runnable::run, scheduler),
                     scheduler,
-                    Level.WARN);
+                    Level.WARN,
+                    false);
             for (int[] last : lastWritten) {
                 Arrays.fill(last, -1);
             }
