@@ -690,6 +690,31 @@ components:
           properties:
             peer: {$ref: "#/components/schemas/Id"}
             time: {$ref: "#/components/schemas/Time"}
+        - title: outage
+          description: An outage has begun or ended, or its cause or takeover has changed. `member` and `started` identify it.
+          type: object
+          required: [outage, time]
+          additionalProperties: false
+          properties:
+            outage: {$ref: "#/components/schemas/RaftOutage"}
+            time: {$ref: "#/components/schemas/Time"}
+        - title: election
+          description: An election was won.
+          type: object
+          required: [election, time]
+          additionalProperties: false
+          properties:
+            election: {$ref: "#/components/schemas/RaftElection"}
+            time: {$ref: "#/components/schemas/Time"}
+        - title: elections
+          description: Replaces `election` when groups other than 0 elect leaders within a second of each other.
+          type: object
+          required: [elections, takeover, time]
+          additionalProperties: false
+          properties:
+            elections: {$ref: "#/components/schemas/Count"}
+            takeover: {$ref: "#/components/schemas/RaftTakeover"}
+            time: {$ref: "#/components/schemas/Time"}
         - title: message-dropped
           type: object
           required: [reason, messages, total, type, from, to, error, time]
@@ -1056,6 +1081,11 @@ components:
         silentSeconds:
           description: How long the previous leader had been silent at the start.
           $ref: "#/components/schemas/NonNegative"
+        leaderlessSeconds:
+          description: >-
+            How long the group had no leader, if known. Counts from the moment that the previous leader's connections
+            closed or its transfer began, and otherwise from its last message.
+          $ref: "#/components/schemas/NonNegative"
         winner:
           description: The leader after the election.
           $ref: "#/components/schemas/Id"
@@ -1087,6 +1117,28 @@ components:
         laterReason:
           description: The latest other cause that has lasted for 3 s.
           type: string
+        cause:
+          description: >-
+            The part that is down, or once the outage has ended, the part that failed first. `node`: the member's
+            sidecar responds, but has no node. `process`: nothing listens at its URL, or its proxy says so. `network`:
+            nothing responds, which a hung process causes too. Absent if only `reason` explains the outage.
+          enum: [node, process, network]
+        takeover: {$ref: "#/components/schemas/RaftTakeover"}
+        explanation:
+          description: The cause and the takeover in words, as the problems, `rafthttp status` and the dashboard show them.
+          type: string
+    RaftTakeover:
+      description: The result of one or more elections. In an outage, those that replaced its member as leader.
+      type: object
+      required: [leaders]
+      additionalProperties: false
+      properties:
+        leaders:
+          description: The number of elections that each member has won, by member ID.
+          $ref: "#/components/schemas/Counts"
+        leaderlessSeconds:
+          description: The longest time for which one of the groups had no leader, if known.
+          $ref: "#/components/schemas/NonNegative"
     RaftSnapshot:
       description: All transfers of one group, term and index to one member. A transfer is an upload or a message.
       type: object

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Collects the sidecar's status for {@code GET /v1/status} and {@code /metrics}. Thread-safe. */
@@ -142,10 +143,11 @@ final class NodeStatus implements AdminApi.Subject {
     @Override
     public Object status(Map<Integer, Long> rejectedApiRequests, List<TlsStatus> tls) {
         TransportStatus status = transport.status();
-        RaftStatus observed = instruments.raft().status();
         Node node = node();
         Map<MemberId, String> allNames = names.includingFormer();
-        Diagnosis diagnosis = new Diagnosis(member -> allNames.getOrDefault(member, member.toString()));
+        Function<MemberId, String> nameOf = member -> allNames.getOrDefault(member, member.toString());
+        RaftStatus observed = instruments.raft().status(nameOf);
+        Diagnosis diagnosis = new Diagnosis(nameOf);
         status.removed().ifPresent(diagnosis::removed);
         diagnosis.node(nodeProblems());
         diagnosis.tls(tls);

@@ -187,7 +187,7 @@ final class RelayStatus implements AdminApi.Subject {
                 .map(each -> Counts.of(Optional.of(each.getKey()), each.getValue()))
                 .toList();
         Counts others = Counts.of(Optional.empty(), traffic.others());
-        RaftStatus raft = traffic.raft().status();
+        RaftStatus raft = traffic.raft().status(this::nameOf);
         List<Unrouted> withoutRoute = unrouted.get();
         return new Document(
                 topology.cluster(),
@@ -210,8 +210,12 @@ final class RelayStatus implements AdminApi.Subject {
                 proxies.all().stream().map(ProxyStatus::of).toList());
     }
 
+    private String nameOf(MemberId member) {
+        return allNames.getOrDefault(member, member.toString());
+    }
+
     private List<Problem> problems(RaftStatus raft, List<Unrouted> withoutRoute, List<TlsStatus> tls) {
-        Diagnosis diagnosis = new Diagnosis(member -> allNames.getOrDefault(member, member.toString()));
+        Diagnosis diagnosis = new Diagnosis(this::nameOf);
         withoutRoute.forEach(member -> diagnosis.unrouted(member.id(), member.name(), member.reason()));
         diagnosis.tls(tls);
         snapshotSpace.addTo(diagnosis);

@@ -71,6 +71,12 @@ public final class LogText {
         return count + " " + (count == 1 ? noun : noun.replaceFirst("(?<![aeou])y$", "ie") + "s");
     }
 
+    /** Formats a number of seconds, such as {@code 170 ms}, {@code 1.5 s} or {@code 42 s}. */
+    public static String duration(double seconds) {
+        long millis = Math.round(seconds * 1000);
+        return millis < 1000 ? millis + " ms" : String.format(Locale.ROOT, seconds < 10 ? "%.1f s" : "%.0f s", seconds);
+    }
+
     /** Formats a number of bytes with a binary unit, such as {@code 1.5 MiB}. */
     public static String size(long bytes) {
         if (bytes < 1 << 10) {

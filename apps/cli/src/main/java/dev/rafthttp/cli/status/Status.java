@@ -24,6 +24,7 @@ record Status(
     record Member(@Nullable List<Peer> peers) {}
 
     record Raft(
+            String time,
             String state,
             boolean stale,
             double silentSeconds,
@@ -37,6 +38,7 @@ record Status(
             @Nullable List<String> connecting,
             @Nullable List<String> withoutNode,
             List<Election> elections,
+            @Nullable List<Outage> outages,
             @Nullable List<Snapshot> snapshots,
             @Nullable Groups groups) {}
 
@@ -50,8 +52,17 @@ record Status(
             String outcome,
             @Nullable String initiator,
             @Nullable String winner,
+            @Nullable Double leaderlessSeconds,
             long term,
             long campaigns) {}
+
+    record Outage(
+            String member,
+            List<String> from,
+            String started,
+            @Nullable String ended,
+            boolean removed,
+            @Nullable String explanation) {}
 
     record Snapshot(String to, @Nullable String group, boolean catchingUp) {}
 

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "status",
         description = "Print the status of a running sidecar or relay. Shows problems, the leader, the quorum, each"
-                + " member's lag and the last election.",
+                + " member's lag, the last election and recent outages.",
         exitCodeList = {
             "0:No problems",
             "1:The sidecar or relay is unreachable or rejected the request",

@@ -9,11 +9,12 @@ import dev.rafthttp.cli.status.Status.Lane;
 import dev.rafthttp.cli.status.Status.Quorum;
 import dev.rafthttp.cli.tap.ReportedNames;
 import dev.rafthttp.internal.log.LogText;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Formats the status of a sidecar or relay for a terminal, omitting unknown values. */
 final class StatusReport {
+    private static final int MAX_OUTAGES = 3;
+
     private final Status status;
     private final Status.Raft raft;
     private final ReportedNames names;
@@ -41,7 +44,41 @@ final class StatusReport {
         members.add(List.of("MEMBER", "ID", "STATE", "MATCH", "LAG", "SENT", "DROPPED"));
         names.byId().keySet().stream().sorted(Comparator.comparing(names::of)).forEach(id -> members.add(row(id)));
         return (problems.isEmpty() ? healthy() : String.join("\n", problems)) + "\n\n" + table(summary()) + "\n"
-                + table(members) + inboundDrops();
+                + table(members) + inboundDrops() + outages();
+    }
+
+    /** Lists the latest outages, and any earlier one that is still open. The newest comes last, as in a log. */
+    private String outages() {
+        List<Status.Outage> newestFirst = streamOf(raft.outages()).toList();
+        StringBuilder lines = new StringBuilder(newestFirst.isEmpty() ? "" : "\n");
+        for (int i = newestFirst.size() - 1; i >= 0; i--) {
+            Status.Outage outage = newestFirst.get(i);
+            if (i < MAX_OUTAGES || outage.ended() == null) {
+                lines.append(wholeSeconds(outage.started()) + "  " + outage(outage) + "\n");
+            }
+        }
+        return lines.toString();
+    }
+
+    private String outage(Status.Outage outage) {
+        Instant end = Instant.parse(Objects.requireNonNullElse(outage.ended(), raft.time()));
+        long millis = Duration.between(Instant.parse(outage.started()), end).toMillis();
+        return name(outage.member())
+                + (outage.ended() == null ? " has been " : " was ")
+                + (outage.from().isEmpty()
+                        ? "down"
+                        : "unreachable from "
+                                + outage.from().stream()
+                                        .map(this::name)
+                                        .sorted()
+                                        .collect(Collectors.joining(", ")))
+                + " for " + LogText.duration(Math.max(0, millis) / 1e3)
+                + (outage.removed() ? ", until it was removed" : "")
+                + (outage.explanation() == null ? "" : ": " + Terminal.oneLine(outage.explanation()));
+    }
+
+    private static String wholeSeconds(String time) {
+        return time.replaceFirst("\\.\\d+", "");
     }
 
     /** The table counts only messages to each member, so those from a member get lines of their own. */
@@ -111,7 +148,7 @@ final class StatusReport {
     }
 
     private String staleness() {
-        return raft.stale() ? " (stale for " + seconds(raft.silentSeconds()) + ")" : "";
+        return raft.stale() ? " (stale for " + LogText.duration(raft.silentSeconds()) + ")" : "";
     }
 
     private String observer() {
@@ -136,11 +173,15 @@ final class StatusReport {
     private String election(Election last) {
         String outcome = switch (last.outcome()) {
             case "open" -> "no winner yet after " + LogText.count(last.campaigns(), "campaign");
-            case "won" -> name(last.winner()) + " won term " + last.term();
+            case "won" ->
+                name(last.winner()) + " won term " + last.term()
+                        + (last.leaderlessSeconds() == null
+                                ? ""
+                                : " after " + LogText.duration(last.leaderlessSeconds()) + " without a leader");
             case "failed" -> name(last.winner()) + " remained leader";
             default -> "outcome unknown";
         };
-        return (last.started() == null ? "time unknown" : last.started().replaceFirst("\\.\\d+", ""))
+        return (last.started() == null ? "time unknown" : wholeSeconds(last.started()))
                 + (last.initiator() == null ? "" : ", started by " + name(last.initiator())) + ": " + outcome;
     }
 
@@ -213,11 +254,7 @@ final class StatusReport {
 
     private static String lag(Follower follower) {
         long entries = follower.lagEntries();
-        return entries == 0 ? "0" : LogText.count(entries, "entry") + ", " + seconds(follower.lagSeconds());
-    }
-
-    private static String seconds(double seconds) {
-        return String.format(Locale.ROOT, seconds < 10 ? "%.1f s" : "%.0f s", seconds);
+        return entries == 0 ? "0" : LogText.count(entries, "entry") + ", " + LogText.duration(follower.lagSeconds());
     }
 
     private static <T> Stream<T> streamOf(@Nullable List<T> list) {

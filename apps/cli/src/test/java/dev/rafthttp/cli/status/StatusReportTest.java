@@ -102,4 +102,23 @@ class StatusReportTest {
 
         assertThat(report.text()).contains("a       1   no node", "time unknown: b won term 7");
     }
+
+    @Test
+    void shouldEndWithOutagesWhenLeaderHasFailed() {
+        StatusReport report = report("", """
+                time: '2026-12-27T04:01:12Z', state: led, leader: '2', unreachable: ['1'], followers: [],
+                elections: [{outcome: won, winner: '2', term: 7, leaderlessSeconds: 0.17}],
+                outages: [{member: '1', from: ['3', '2'], started: '2026-12-27T04:01:00.250Z',
+                           explanation: 'its sidecar is down; b took over after 170 ms'},
+                          {member: '3', from: [], started: '2026-12-27T04:00:00Z', ended: '2026-12-27T04:00:02.500Z'}]
+                """);
+
+        assertThat(report.text())
+                .contains("b won term 7 after 170 ms without a leader")
+                .endsWith("""
+
+                2026-12-27T04:00:00Z  c was down for 2.5 s
+                2026-12-27T04:01:00Z  a has been unreachable from b, c for 12 s: its sidecar is down; b took over after 170 ms
+                """);
+    }
 }

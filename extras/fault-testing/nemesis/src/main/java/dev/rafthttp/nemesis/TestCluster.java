@@ -41,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -212,7 +213,8 @@ public final class TestCluster implements AutoCloseable {
     private final class Subject implements AdminApi.Subject {
         @Override
         public Object status(Map<Integer, Long> rejected, List<TlsStatus> tls) {
-            RaftStatus raft = instruments.raft().status();
+            Function<MemberId, String> nameOf = id -> names.getOrDefault(id, id.toString());
+            RaftStatus raft = instruments.raft().status(nameOf);
             List<TransportStatus> transports =
                     sidecars.stream().map(Sidecar::transportStatus).toList();
             List<MemberStatus> members = new ArrayList<>();
@@ -224,7 +226,7 @@ public final class TestCluster implements AutoCloseable {
                 members.add(
                         new MemberStatus(member.id, member.name, sidecars.get(i).isAttached(), peers));
             }
-            Diagnosis diagnosis = new Diagnosis(id -> names.getOrDefault(id, id.toString()));
+            Diagnosis diagnosis = new Diagnosis(nameOf);
             testing.addTo(diagnosis);
             return new Status(
                     description.cluster,

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.api;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.config.ApiHost;
@@ -15,7 +16,9 @@ import dev.rafthttp.admin.http.MetricsServer;
 import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.raft.RaftReporter;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.internal.concurrent.SystemScheduler;
 import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -42,6 +45,7 @@ public final class AdminApi implements AutoCloseable {
     private final Endpoints extension;
     private final MetricsApi metrics;
     private final Health health;
+    private final SystemScheduler reports = new SystemScheduler("rafthttp-raft-reporter");
     private final ApiServer server;
     private final Optional<MetricsServer> metricsServer;
 
@@ -160,10 +164,17 @@ public final class AdminApi implements AutoCloseable {
     /** Starts serving requests. */
     public void start() {
         health.start();
+        long interval = RaftReporter.POLL_INTERVAL.toNanos();
+        reports.repeat(this::report, interval, interval);
         server.start();
         // The server loads its certificate when it starts.
         instruments.metrics().addCertificates(() -> server.tlsStatus().expiry());
         metricsServer.ifPresent(MetricsServer::start);
+    }
+
+    private void report() {
+        Map<MemberId, String> names = subject.names();
+        instruments.reporter().poll(member -> names.getOrDefault(member, member.toString()));
     }
 
     /** Marks the service as not ready and emits the {@code draining} event. */
@@ -178,6 +189,7 @@ public final class AdminApi implements AutoCloseable {
      */
     public void detach() {
         health.close();
+        reports.close();
         events.close();
         extension.close();
     }

@@ -235,7 +235,7 @@ public final class Diagnosis {
     }
 
     private void checkLeader(RaftStatus raft) {
-        String silence = seconds(raft.silentSeconds().orElse(0.0));
+        String silence = LogText.duration(raft.silentSeconds().orElse(0.0));
         if (raft.state() == State.LEADERLESS) {
             add(Kind.NO_LEADER, "No leader for " + silence);
         } else if ((raft.state() == State.QUIET || raft.stale().isPresent())
@@ -270,7 +270,14 @@ public final class Diagnosis {
     private void checkMembers(RaftStatus raft) {
         for (MemberId member : raft.unreachable()) {
             if (unavailable.add(member)) {
-                add(Kind.UNREACHABLE, name(member), "Member " + name(member) + " is unreachable");
+                String explanation = raft.outages().stream()
+                        .filter(outage ->
+                                outage.member().equals(member) && outage.ended().isEmpty())
+                        .flatMap(outage -> outage.explanation().stream())
+                        .findFirst()
+                        .map(text -> ": " + withNames(text))
+                        .orElse("");
+                add(Kind.UNREACHABLE, name(member), "Member " + name(member) + " is unreachable" + explanation);
             }
         }
         for (RaftStatus.Follower follower : raft.followers()) {
@@ -334,7 +341,7 @@ public final class Diagnosis {
                         Kind.LAG,
                         "Member " + name(lag.member()) + " is behind by " + lag.lagEntries()
                                 + (lag.lagEntries() == 1 ? " entry (" : " entries (")
-                                + seconds(lag.lagSeconds()) + ")"
+                                + LogText.duration(lag.lagSeconds()) + ")"
                                 + (lag.group().equals("0") ? "" : " in group " + lag.group())));
     }
 
@@ -390,9 +397,5 @@ public final class Diagnosis {
     /** Replaces the IDs in a cause that was worded where the names are unknown. */
     private String withNames(String cause) {
         return MENTIONED_ID.matcher(cause).replaceAll(id -> Matcher.quoteReplacement(name(MemberId.parse(id.group()))));
-    }
-
-    private static String seconds(double seconds) {
-        return String.format(Locale.ROOT, seconds < 10 ? "%.1f s" : "%.0f s", seconds);
     }
 }

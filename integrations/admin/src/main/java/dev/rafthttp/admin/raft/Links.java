@@ -1,13 +1,17 @@
 package dev.rafthttp.admin.raft;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.admin.raft.OutageCause.Failure;
 import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.health.OutageKind;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.spi.PeerEvent;
@@ -18,7 +22,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -26,6 +29,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -50,6 +54,10 @@ final class Links {
     /** A relay dials only when a member requests a stream, so its first dial has no deadline but this one. */
     private static final long FIRST_DIAL_TIMEOUT = Outages.SETTLING;
 
+    private static final Failure NO_LOCAL_NODE =
+            new Failure(RejectionReason.NO_NODE.text(), OutageKind.NODE, false, true);
+    private static final Failure SILENCE = new Failure("no data on its streams", OutageKind.NETWORK, false, false);
+
     private final Optional<MemberId> self;
     private final LongSupplier clock;
 
@@ -62,6 +70,12 @@ final class Links {
 
     /** When each member that is now reachable last became so. Written with the lock held. */
     private final Map<MemberId, Long> returnedAt = new ConcurrentHashMap<>();
+
+    /** When the connections to each member last closed. Written with the lock held. */
+    private final Map<MemberId, Long> cutAt = new ConcurrentHashMap<>();
+
+    /** Whether the local members have sidecars. The same is then assumed of their push peers. */
+    @GuardedBy("this") private boolean hasSidecars;
 
     @GuardedBy("this") private boolean hasHadNode;
 
@@ -136,6 +150,7 @@ final class Links {
     }
 
     synchronized void setNodeAttached(MemberId member, boolean isAttached) {
+        hasSidecars = true;
         if (isAttached) {
             hasHadNode = true;
             withoutNode.remove(member);
@@ -159,6 +174,18 @@ final class Links {
         return at == null ? 0 : at;
     }
 
+    /** Returns when the connections to a member last closed, or -1. A member that only falls silent has no such time. */
+    long cutAt(MemberId member) {
+        return cutAt.getOrDefault(member, -1L);
+    }
+
+    /** See {@link Outages#replaced}. */
+    synchronized void replaced(MemberId previous, MemberId next, Optional<Double> seconds) {
+        if (links.stream().anyMatch(link -> link.to.equals(previous))) {
+            outages.replaced(previous, next, seconds, clock.getAsLong());
+        }
+    }
+
     boolean isDown(MemberId member) {
         return !returnedAt.containsKey(member);
     }
@@ -176,8 +203,9 @@ final class Links {
                 .collect(Collectors.toSet());
     }
 
-    synchronized List<RaftStatus.Outage> outages() {
-        return outages.status(clock.getAsLong());
+    /** See {@link Outages#status}. */
+    synchronized List<RaftStatus.Outage> outages(Function<MemberId, String> names, boolean includesInitial) {
+        return outages.status(names, includesInitial, clock.getAsLong());
     }
 
     /** Recomputes the unreachable members and updates the outages. */
@@ -190,6 +218,7 @@ final class Links {
             inbound.computeIfAbsent(link.to, any -> new ArrayList<>()).add(link);
         }
         lastSeenAt.keySet().retainAll(inbound.keySet());
+        cutAt.keySet().retainAll(inbound.keySet());
         if (isRemoved) {
             returnedAt.clear();
             outages.discardRecent(now);
@@ -233,7 +262,7 @@ final class Links {
             }
         });
         self.filter(withoutNode::contains)
-                .ifPresent(member -> losses.put(member, new Outages.Loss(List.of(), true, hasHadNode, null, false)));
+                .ifPresent(member -> losses.put(member, new Outages.Loss(List.of(), true, hasHadNode, NO_LOCAL_NODE)));
         Set<MemberId> linked = links.stream().map(link -> link.to).collect(Collectors.toCollection(TreeSet::new));
         self.ifPresent(linked::add);
         outages.update(losses, linked, unreachable, now);
@@ -268,7 +297,7 @@ final class Links {
         return !to.isEmpty()
                 && to.stream()
                         .allMatch(link -> !link.hasBeenUp
-                                && !link.isDialFailure
+                                && !link.isDialFailure()
                                 && (now - link.startedAt < FIRST_DIAL_TIMEOUT || !isRelay()));
     }
 
@@ -290,13 +319,12 @@ final class Links {
 
     private static Outages.Loss loss(List<Link> down, boolean isTotal) {
         Link representative =
-                down.stream().filter(link -> link.isDialFailure).findFirst().orElse(down.get(0));
+                down.stream().filter(Link::isDialFailure).findFirst().orElse(down.get(0));
         return new Outages.Loss(
                 down.stream().map(link -> link.from).toList(),
                 isTotal,
                 down.stream().anyMatch(link -> link.hasBeenUp),
-                representative.failure,
-                representative.isDialFailure);
+                representative.failure);
     }
 
     /** The link from one transport to one peer. */
@@ -307,6 +335,8 @@ final class Links {
 
         @GuardedBy("Links.this") private final Set<StreamType> inbound = EnumSet.noneOf(StreamType.class);
 
+        @GuardedBy("Links.this") private final Set<StreamType> outbound = EnumSet.noneOf(StreamType.class);
+
         // Guarded by the enclosing instance, which Error Prone cannot check from outside this class.
         private long startedAt;
         private boolean isActive;
@@ -314,13 +344,17 @@ final class Links {
         private boolean hasBeenUp;
         private boolean hasFailedDial;
 
-        private @Nullable String failure;
-        private boolean isDialFailure;
+        private boolean isPush;
+        private @Nullable Failure failure;
         private boolean isSenderUnknown;
 
         Link(MemberId from, MemberId to) {
             this.from = from;
             this.to = to;
+        }
+
+        private boolean isDialFailure() {
+            return failure != null && failure.isFromDial();
         }
 
         @Override
@@ -345,11 +379,13 @@ final class Links {
 
         private void started(Supplier<PeerStatus> status) {
             // Ignore remotes, because they are not known to be cluster members.
-            if (!status.get().remote()) {
+            PeerStatus peer = status.get();
+            if (!peer.remote()) {
                 synchronized (Links.this) {
                     links.remove(this);
                     links.add(this);
                     startedAt = clock.getAsLong();
+                    isPush = peer.dialect() == Dialect.PUSH;
                     evaluate();
                 }
             }
@@ -360,6 +396,9 @@ final class Links {
                 isActive = active;
                 if (active) {
                     reached();
+                } else if (!hasFailedDial && outbound.size() == StreamType.values().length) {
+                    // Only silence makes a peer inactive while its streams are open.
+                    failure = SILENCE;
                 }
                 update();
             }
@@ -371,19 +410,22 @@ final class Links {
                     inbound.add(type);
                     reached();
                     update();
+                } else {
+                    outbound.add(type);
                 }
             }
         }
 
         private void streamClosed(StreamType type, Direction direction, Throwable cause) {
             synchronized (Links.this) {
-                if (!hasFailedDial && !FailureReason.GRACEFUL_CLOSE.matches(cause)) {
-                    failure = cause.getMessage();
-                    isDialFailure = false;
+                if (!hasFailedDial && !SILENCE.equals(failure) && !FailureReason.GRACEFUL_CLOSE.matches(cause)) {
+                    failure = new Failure(Failures.brief(cause), null, false, false);
                 }
                 if (direction == Direction.INBOUND) {
                     inbound.remove(type);
                     update();
+                } else {
+                    outbound.remove(type);
                 }
             }
         }
@@ -391,11 +433,12 @@ final class Links {
         private void dialFailed(RaftTransportException cause, boolean isCanceled) {
             synchronized (Links.this) {
                 // A canceled dial says nothing about the peer.
-                boolean isNewCause = !isCanceled && !(isDialFailure && Objects.equals(failure, cause.getMessage()));
+                Failure next = new Failure(
+                        Failures.brief(cause), OutageKind.ofDial(cause).orElse(null), true, hasSidecars && isPush);
+                boolean isNewCause = !isCanceled && !next.equals(failure);
                 if (isNewCause) {
                     isRemoved |= cause instanceof RemovedMemberException && self.isPresent() && !isRelay();
-                    failure = cause.getMessage();
-                    isDialFailure = true;
+                    failure = next;
                     isSenderUnknown = Rejection.behind(cause)
                             .filter(response ->
                                     response.isFromMember() && response.reason() == RejectionReason.SENDER_NOT_FOUND)
@@ -410,7 +453,6 @@ final class Links {
 
         @GuardedBy("Links.this") private void reached() {
             failure = null;
-            isDialFailure = false;
             hasFailedDial = false;
             isSenderUnknown = false;
         }
@@ -425,6 +467,9 @@ final class Links {
             if (isUp != wasUp) {
                 hasBeenUp = true;
                 lastSeenAt.remove(to);
+            }
+            if (wasUp && !isUp && !SILENCE.equals(failure)) {
+                cutAt.put(to, clock.getAsLong());
             }
             if (isUp && !wasUp) {
                 links.stream()

@@ -18,6 +18,7 @@ final class ObservedElection {
 
     private final long group;
     private final Instant started = Instant.now();
+    private final long startedAt;
     private final Optional<MemberId> previousLeader;
     private final Optional<Double> silentSeconds;
 
@@ -43,8 +44,11 @@ final class ObservedElection {
 
     @GuardedBy("this") private String outcome = "open";
 
+    @GuardedBy("this") private Optional<Double> leaderlessSeconds = Optional.empty();
+
     /** @param silentSeconds the time since the previous leader's last message, if known */
-    ObservedElection(long group, @Nullable MemberId previousLeader, Optional<Double> silentSeconds) {
+    ObservedElection(long group, @Nullable MemberId previousLeader, Optional<Double> silentSeconds, long now) {
+        this.startedAt = now;
         this.group = group;
         this.previousLeader = Optional.ofNullable(previousLeader);
         this.silentSeconds = silentSeconds;
@@ -79,6 +83,20 @@ final class ObservedElection {
         ended = Instant.now();
     }
 
+    /**
+     * Records how long the group had no leader, and returns whether the winner had to replace the previous leader.
+     *
+     * @param lastMessageAt when the previous leader was last heard
+     * @param cutAt when its connections last closed
+     */
+    synchronized boolean measure(long lastMessageAt, long cutAt, long now) {
+        // An idle leader may have been alive long after its last message. A closed connection or a transfer shows that.
+        boolean isCut = cutAt >= lastMessageAt;
+        long since = isCut ? Math.min(cutAt, startedAt) : transfer ? startedAt : lastMessageAt;
+        leaderlessSeconds = Optional.of(RaftStatus.seconds(now - since)).filter(any -> isCut || !isMissed);
+        return (isCut || !transfer) && !previousLeader.equals(Optional.ofNullable(winner));
+    }
+
     /** Records that the result will not be observed. */
     synchronized void abandon() {
         outcome = "unknown";
@@ -95,6 +113,7 @@ final class ObservedElection {
                 transfer && isObserved,
                 previousLeader,
                 silentSeconds.filter(any -> isObserved),
+                leaderlessSeconds,
                 Optional.ofNullable(winner),
                 term,
                 isObserved ? campaigns : 0);

@@ -271,7 +271,7 @@ final class ObservedGroup {
             return;
         }
         if (message.getTerm() > leaderTerm || !isLeader(from)) {
-            leaderChanged(new MemberId(from), message.getTerm(), now);
+            leaderChanged(new MemberId(from), message.getTerm(), links, now);
         } else {
             measureHeartbeatInterval(now - leaderSeenAt);
             if (now - campaignedAt > STALE || (election != null && electionTerm == 0)) {
@@ -306,13 +306,16 @@ final class ObservedGroup {
         }
     }
 
-    @GuardedBy("this") private void leaderChanged(MemberId next, long term, long now) {
+    @GuardedBy("this") private void leaderChanged(MemberId next, long term, Links links, long now) {
         if (election == null && leader != null) {
             beginElection(now);
         }
         if (election != null) {
             election.end(next, term, true);
-            timeline.won();
+            if (leader != null && isLeaderConfirmed && election.measure(leaderSeenAt, links.cutAt(leader), now)) {
+                links.replaced(leader, next, election.status().leaderlessSeconds());
+            }
+            timeline.won(election.status(), now);
         }
         election = null;
         failedPreVote = null;
@@ -356,7 +359,10 @@ final class ObservedGroup {
             leaderSeenAt = now;
         }
         election = new ObservedElection(
-                id, leader, isLeaderConfirmed ? Optional.of(RaftStatus.seconds(now - leaderSeenAt)) : Optional.empty());
+                id,
+                leader,
+                isLeaderConfirmed ? Optional.of(RaftStatus.seconds(now - leaderSeenAt)) : Optional.empty(),
+                now);
         timeline.add(election);
         isKnown = true;
         campaignedAt = now;

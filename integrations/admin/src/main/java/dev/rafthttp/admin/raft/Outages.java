@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.raft;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.health.OutageKind;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -12,6 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,20 +37,19 @@ final class Outages {
 
     private final Map<MemberId, Outage> open = new HashMap<>();
 
+    /** Elections can end before a silent leader's outage is detected. They wait here, by that leader. */
+    private final Map<MemberId, Replacement> early = new HashMap<>();
+
+    private record Replacement(Succession succession, long at) {}
+
     /**
      * The failed links to one member.
      *
      * @param from the members whose links have failed, or none if the member is local and has no node
      * @param isTotal whether all links to the member are down
      * @param wasUp whether any of the links has ever been up
-     * @param isDialFailure whether the reason is that of a dial, rather than of a closed stream
      */
-    record Loss(
-            List<MemberId> from,
-            boolean isTotal,
-            boolean wasUp,
-            @Nullable String reason,
-            boolean isDialFailure) {
+    record Loss(List<MemberId> from, boolean isTotal, boolean wasUp, OutageCause.@Nullable Failure failure) {
 
         boolean isCertain() {
             return isTotal && wasUp;
@@ -66,6 +68,7 @@ final class Outages {
         private boolean wasUp;
         private boolean isRemoved;
         private final OutageCause cause = new OutageCause();
+        private Succession succession = new Succession();
 
         Outage(MemberId member, long now) {
             this.member = member;
@@ -74,6 +77,26 @@ final class Outages {
 
         boolean isShown(long now) {
             return isCertain || ended != null || now - startedAt >= SETTLING;
+        }
+
+        RaftStatus.Outage status(Function<MemberId, String> names, long now) {
+            boolean hasEnded = ended != null;
+            Optional<Succession> successors = Optional.of(succession).filter(any -> any.elections() > 0);
+            String explanation = Stream.of(cause.describe(hasEnded, now), successors.map(each -> each.describe(names)))
+                    .flatMap(Optional::stream)
+                    .collect(Collectors.joining("; "));
+            return new RaftStatus.Outage(
+                    member,
+                    List.copyOf(from),
+                    started,
+                    Optional.ofNullable(ended),
+                    Optional.of(true).filter(any -> isRemoved),
+                    interruptions,
+                    cause.first(),
+                    cause.later(now),
+                    cause.kind(hasEnded, now).map(OutageKind::label),
+                    successors.map(Succession::status),
+                    Optional.of(explanation).filter(text -> !text.isEmpty()));
         }
     }
 
@@ -90,6 +113,7 @@ final class Outages {
                 end(outage, unreachable, now);
             }
         }
+        early.values().removeIf(replacement -> now - replacement.at >= SAME_OUTAGE);
         losses.forEach((member, loss) -> {
             Outage outage = open.computeIfAbsent(member, any -> new Outage(member, now));
             if (loss.isCertain() && !outage.isCertain) {
@@ -104,10 +128,28 @@ final class Outages {
                 outage.from.addAll(loss.from());
             }
             outage.wasUp |= loss.wasUp();
-            if (loss.reason() != null) {
-                outage.cause.update(loss.reason(), loss.isDialFailure(), now);
+            if (loss.failure() != null) {
+                outage.cause.update(loss.failure(), now);
+            }
+            Replacement replacement = early.remove(member);
+            if (replacement != null) {
+                outage.succession = replacement.succession;
             }
         });
+    }
+
+    /** Records that a group has replaced a member as its leader, which belongs to that member's outage if it has one. */
+    void replaced(MemberId previous, MemberId next, Optional<Double> seconds, long now) {
+        early.values().removeIf(replacement -> now - replacement.at >= SAME_OUTAGE);
+        // A leader that restarts at once is back before the election.
+        Optional.ofNullable(open.get(previous))
+                .or(() -> past.stream()
+                        .filter(outage -> outage.member.equals(previous) && now - outage.endedAt < SAME_OUTAGE)
+                        .findFirst())
+                .map(outage -> outage.succession)
+                .orElseGet(
+                        () -> early.computeIfAbsent(previous, any -> new Replacement(new Succession(), now)).succession)
+                .add(next, seconds);
     }
 
     /** Discards the open outages and those that have just ended, because the local member's removal caused them. */
@@ -147,21 +189,17 @@ final class Outages {
         }
     }
 
-    /** Returns the open and recent outages, newest first. */
-    List<RaftStatus.Outage> status(long now) {
+    /**
+     * Returns the open and recent outages, newest first.
+     *
+     * @param includesInitial whether to include members that have never been connected, whose outage leaves no record
+     */
+    List<RaftStatus.Outage> status(Function<MemberId, String> names, boolean includesInitial, long now) {
         return Stream.concat(open.values().stream(), past.stream())
-                .filter(outage -> outage.isShown(now))
+                .filter(outage -> outage.isShown(now) && (outage.wasUp || includesInitial))
                 .sorted(Comparator.comparingLong((Outage outage) -> outage.startedAt)
                         .reversed())
-                .map(outage -> new RaftStatus.Outage(
-                        outage.member,
-                        List.copyOf(outage.from),
-                        outage.started,
-                        Optional.ofNullable(outage.ended),
-                        Optional.of(true).filter(any -> outage.isRemoved),
-                        outage.interruptions,
-                        outage.cause.first(),
-                        outage.cause.later(now)))
+                .map(outage -> outage.status(names, now))
                 .toList();
     }
 }

@@ -22,6 +22,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -177,8 +178,27 @@ public final class RaftObserver {
         links.onReachability(listener);
     }
 
-    /** Returns the current status. Runs in time linear in the number of groups. */
+    /** Returns the outages of the members that have ever been connected, newest first. */
+    List<RaftStatus.Outage> outagesOfConnectedMembers(Function<MemberId, String> names) {
+        return links.outages(names, false);
+    }
+
+    /** See {@link Timeline#takeResults}. */
+    Timeline.Results takeElectionResults() {
+        return timeline.takeResults(clock.getAsLong());
+    }
+
+    /** Returns the current status, whose texts name members by their IDs. */
     public RaftStatus status() {
+        return status(MemberId::toString);
+    }
+
+    /**
+     * Returns the current status. Runs in time linear in the number of groups.
+     *
+     * @param names is called with a lock held, and must not call this observer
+     */
+    public RaftStatus status(Function<MemberId, String> names) {
         Links.View members = links.evaluate();
         List<ObservedGroup.View> all = views(members);
         ObservedGroup.View group = all.get(0);
@@ -203,7 +223,7 @@ public final class RaftObserver {
                 Optional.of(List.copyOf(members.unknownTo())).filter(ids -> !ids.isEmpty()),
                 Optional.of(true).filter(any -> members.isNotAdded()),
                 timeline.status(),
-                links.outages(),
+                links.outages(names, true),
                 snapshots.status(),
                 all.size() > 1 ? Optional.of(summary(all, members)) : Optional.empty());
     }

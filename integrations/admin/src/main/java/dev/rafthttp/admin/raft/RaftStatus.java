@@ -104,6 +104,7 @@ public record RaftStatus(
      * @param initiator the first candidate, or empty if no vote request was observed
      * @param transfer whether the election is a leadership transfer
      * @param silentSeconds how long the previous leader had been silent when the election began
+     * @param leaderlessSeconds how long the group had no leader, if the election was won and that is known
      * @param winner the resulting leader, or empty while the election is open
      * @param campaigns the number of terms in which votes were requested
      */
@@ -116,6 +117,7 @@ public record RaftStatus(
             boolean transfer,
             Optional<MemberId> previousLeader,
             Optional<Double> silentSeconds,
+            Optional<Double> leaderlessSeconds,
             Optional<MemberId> winner,
             long term,
             long campaigns) {}
@@ -128,6 +130,10 @@ public record RaftStatus(
      * @param interruptions the number of closely spaced failures merged into this outage
      * @param reason the first cause
      * @param laterReason the latest other cause that has lasted
+     * @param cause {@code node}, {@code process} or {@code network}, if known: the part that is down, or once the
+     *     outage has ended, the part that failed first
+     * @param takeover who has replaced the member as leader, if anybody has
+     * @param explanation the cause and the takeover in words, which continue "The member is unreachable: "
      */
     public record Outage(
             MemberId member,
@@ -137,7 +143,18 @@ public record RaftStatus(
             Optional<Boolean> removed,
             int interruptions,
             Optional<String> reason,
-            Optional<String> laterReason) {}
+            Optional<String> laterReason,
+            Optional<String> cause,
+            Optional<Takeover> takeover,
+            Optional<String> explanation) {}
+
+    /**
+     * The result of one or more elections.
+     *
+     * @param leaders the number of elections that each member has won
+     * @param leaderlessSeconds the longest time for which one of the groups had no leader, if known
+     */
+    public record Takeover(Map<MemberId, Integer> leaders, Optional<Double> leaderlessSeconds) {}
 
     /**
      * All transfers of one group, term and index to one member. See docs/sidecar-api.yaml for the states.

@@ -7,7 +7,16 @@ import { count, list, sentence, span, time } from "./words.js";
 const MAX_EVENTS = 200;
 
 /** Event kinds that are hidden, mostly because the outages in the status response already cover them. */
-const HIDDEN = new Set(["run", "peer-active", "peer-inactive", "unreachable", "lane-attached"]);
+const HIDDEN = new Set([
+  "run",
+  "peer-active",
+  "peer-inactive",
+  "unreachable",
+  "lane-attached",
+  "outage",
+  "election",
+  "elections",
+]);
 
 /** Time allowed for a member's streams to open or close after the member starts or stops. */
 const MARGIN_MILLIS = 6000;
@@ -52,7 +61,7 @@ function isPartOf({ kind, data, at }, { member, started, ended, removed }) {
   return isSymptom && isDuring && [data.from, data.to, data.frontend, data.member].includes(member);
 }
 
-function outageWords({ member, from, ended, removed, interruptions, reason, laterReason }, seconds, name) {
+function outageWords({ member, from, ended, removed, interruptions, reason, laterReason, explanation }, seconds, name) {
   const lasted = `for ${span(seconds)}${interruptions > 1 ? ` (${count(interruptions)} disconnections)` : ""}`;
   if (from.length === 0) {
     return ended
@@ -61,7 +70,8 @@ function outageWords({ member, from, ended, removed, interruptions, reason, late
   }
   // Strip the peer ID, because the line already names the member.
   const brief = (error) => error.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)");
-  const why = (reason ? `: ${brief(reason)}` : "") + (laterReason ? `; later: ${brief(laterReason)}` : "");
+  const errors = [reason, laterReason].filter((each) => each && !explanation.includes(each)).map(brief);
+  const why = (explanation ? `: ${explanation}` : "") + (errors.length > 0 ? `. Error: ${errors.join("; later: ")}` : "");
   const unreachable = `unreachable from ${list(from.map(name).sort())} ${lasted}${why}`;
   if (removed) {
     // Removing a running member closes its links a moment before it is gone.

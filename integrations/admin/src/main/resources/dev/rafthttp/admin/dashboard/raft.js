@@ -92,7 +92,7 @@ function showFollowers({ raft, nameOf, isCatchingUp }) {
 }
 
 function outcome(election, name) {
-  const { winner, term, campaigns, started, ended } = election;
+  const { winner, term, campaigns, started, ended, leaderlessSeconds } = election;
   if (election.outcome === "open") {
     return ["bad", `No winner yet after ${plural(campaigns, "1 campaign", "# campaigns")}`];
   }
@@ -102,8 +102,9 @@ function outcome(election, name) {
   if (election.outcome === "failed") {
     return ["warn", `${name(winner)} remained leader in term ${count(term)}`];
   }
-  const took = campaigns > 0 ? ` in ${span((Date.parse(ended) - Date.parse(started)) / 1000)}` : "";
-  const many = campaigns > 1 ? `, after ${count(campaigns)} campaigns` : "";
+  const voting = campaigns > 0 ? ` in ${span((Date.parse(ended) - Date.parse(started)) / 1000)}` : "";
+  const took = leaderlessSeconds === undefined ? voting : ` after ${span(leaderlessSeconds)} without a leader`;
+  const many = campaigns > 1 ? ` (${count(campaigns)} campaigns)` : "";
   return ["good", `${name(winner)} won term ${count(term)}${took}${many}`];
 }
 
