@@ -690,6 +690,17 @@ components:
           properties:
             peer: {$ref: "#/components/schemas/Id"}
             time: {$ref: "#/components/schemas/Time"}
+        - title: node-attached, node-detached, replica-failed, member-stopped
+          description: A change of this member's node. Only the Java libraries report the last two.
+          type: object
+          required: [member, time]
+          additionalProperties: false
+          properties:
+            member: {$ref: "#/components/schemas/Id"}
+            reason:
+              description: Absent in `node-attached`.
+              type: string
+            time: {$ref: "#/components/schemas/Time"}
         - title: outage
           description: An outage has begun or ended, or its cause or takeover has changed. `member` and `started` identify it.
           type: object

@@ -226,7 +226,8 @@ public final class Sidecar implements Service {
                         new Incoming(member, instruments, internals, peers),
                         sessionThreads,
                         environment.clock,
-                        instruments),
+                        instruments,
+                        events),
                 new OutgoingSnapshots(internals, outgoing, snapshots, progress, events::countUnsent, sessionThreads));
     }
 

@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.internal.node.NodeProblems;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Member;
@@ -14,6 +15,7 @@ import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.sidecarclient.SidecarClient;
+import java.net.http.HttpClient;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 
@@ -118,6 +120,14 @@ class NodeStatusTest extends SidecarPair {
 
         attach(options);
         await().atMost(AWAIT_TIMEOUT).until(() -> !problemsOfA().contains("stopped"));
+
+        try (EventReader events = EventReader.open(HttpClient.newHttpClient(), nodeA, "0000000000000000-0-0")) {
+            events.await("node-attached");
+            events.await("replica-failed", "Group 8 stopped");
+            events.await("member-stopped", "the disk is full");
+            events.await("node-detached", "it has stopped: the disk is full");
+            events.await("node-attached");
+        }
     }
 
     private String problemsOfA() throws Exception {

@@ -15,6 +15,7 @@ import dev.rafthttp.admin.member.NodeEvents;
 import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.spi.TransportListener;
@@ -37,12 +38,15 @@ final class DashboardServer implements TransportObserver {
     private final TransportConfig config;
     private final MemberId member;
     private final Instruments instruments;
+    private final NodeEvents events;
     private final SendFailures failures = new SendFailures(System::nanoTime);
 
     /** Set before the transport sends anything. */
     private volatile Coalescer.Later later = (task, millis) -> {};
 
     @GuardedBy("this") private @Nullable AdminApi api;
+
+    @GuardedBy("this") private @Nullable ProblemTable problems;
 
     @GuardedBy("this") private boolean isMounted;
 
@@ -54,14 +58,15 @@ final class DashboardServer implements TransportObserver {
         this.config = config;
         member = config.memberId();
         instruments = Instruments.of(Optional.of(member), config.memory());
+        events = new NodeEvents(
+                instruments.events(), member, MemberId::toString, (task, millis) -> later.run(task, millis));
     }
 
     @Override
     public List<TransportListener> listeners() {
         return List.of(
                 instruments.metrics().of(member),
-                new NodeEvents(
-                        instruments.events(), member, MemberId::toString, (task, millis) -> later.run(task, millis)),
+                events,
                 failures,
                 failures.snapshotResults(),
                 instruments.raft().linksOf(member));
@@ -107,6 +112,10 @@ final class DashboardServer implements TransportObserver {
             return;
         }
         later = transport::schedule;
+        ProblemTable table = ProblemTable.of(transport);
+        problems = table;
+        table.onChange(() -> events.problemsChanged(table::report));
+        events.problemsChanged(table::report);
         api = new AdminApi(
                 settings,
                 instruments,
@@ -142,6 +151,9 @@ final class DashboardServer implements TransportObserver {
     @Override
     public synchronized void close() {
         isClosed = true;
+        if (problems != null) {
+            problems.onChange(() -> {});
+        }
         if (api != null) {
             api.close();
             api = null;

@@ -420,6 +420,14 @@ class DashboardTest {
         HttpResponse<String> ready = get(dashboard, "/readyz", "");
         assertThat(ready.statusCode()).isEqualTo(503);
         assertThat(ready.body()).doesNotContain("disk");
+        HttpRequest replay = HttpRequest.newBuilder(dashboard.url().resolve("/v1/events"))
+                .header("Last-Event-ID", "0000000000000000-0-0")
+                .build();
+        try (Stream<String> lines = http.send(replay, BodyHandlers.ofLines()).body()) {
+            assertThat(lines.takeWhile(line -> !line.contains("the disk is full")))
+                    .contains("event: replica-failed")
+                    .endsWith("event: member-stopped");
+        }
     }
 
     @Test

@@ -14,7 +14,7 @@ import java.util.WeakHashMap;
 /** Holds the {@link NodeProblems} of one transport for the status or the session that reports them. Thread-safe. */
 public final class ProblemTable implements NodeProblems {
     /** One cause, such as a full disk, can stop thousands of groups. The log has them all. */
-    private static final int MAX_LISTED = 10;
+    public static final int MAX_LISTED = 10;
 
     private static final int MAX_CHARACTERS = 500;
 

@@ -6,6 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.extension.SessionListener;
+import dev.rafthttp.admin.member.NodeEvents;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.ProblemTable;
@@ -46,6 +47,7 @@ public final class Sessions {
     private final LongSupplier clock;
     private final SessionListener listener;
     private final RaftObserver raft;
+    private final NodeEvents events;
     private final NodeQueue.Counters counters = new NodeQueue.Counters();
 
     private volatile @Nullable Session current;
@@ -77,7 +79,8 @@ public final class Sessions {
             Incoming incoming,
             SessionThreads threads,
             LongSupplier clock,
-            Instruments instruments) {
+            Instruments instruments,
+            NodeEvents events) {
         this.member = member;
         this.transport = transport;
         this.peers = peers;
@@ -85,6 +88,7 @@ public final class Sessions {
         this.incoming = incoming;
         this.threads = threads;
         this.clock = clock;
+        this.events = events;
         listener = instruments.extension().sessions();
         raft = instruments.raft();
         raft.setNodeAttached(member, false);
@@ -133,6 +137,7 @@ public final class Sessions {
             }
         });
         LOG.info("node attached");
+        events.nodeAttached();
         connection.switchTo(session);
         tick(session);
     }
@@ -149,6 +154,7 @@ public final class Sessions {
             problems = new ProblemTable.Report(
                     frame.getReplicasList(),
                     frame.hasStopCause() ? Optional.of(frame.getStopCause()) : Optional.empty());
+            events.problemsChanged(this::problems);
         }
     }
 
@@ -176,7 +182,10 @@ public final class Sessions {
             }
             listener.ended(member);
             int queued = session.nodeQueue().size();
-            LOG.info("node detached: {}{}", reason, queued == 0 ? "" : " (queued messages discarded: " + queued + ")");
+            String cause =
+                    problems.stopCause().map(stop -> "it has stopped: " + stop).orElse(reason);
+            events.nodeDetached(cause);
+            LOG.info("node detached: {}{}", cause, queued == 0 ? "" : " (queued messages discarded: " + queued + ")");
             session.close();
         }
     }

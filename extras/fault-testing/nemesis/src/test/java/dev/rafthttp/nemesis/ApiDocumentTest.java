@@ -255,6 +255,7 @@ class ApiDocumentTest extends FaultTestingPair {
         receiver().setMembers(TestNode.member(Sidecars.A, Member.Status.STATUS_REMOVED));
         Set<String> expected = new TreeSet<>(Set.of(
                 "run",
+                "node-attached",
                 "peer-active",
                 "peer-inactive",
                 "snapshot-progress",

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.member;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
@@ -11,6 +12,7 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
@@ -21,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +44,7 @@ public final class NodeEvents implements TransportListener {
     private final Function<MemberId, String> names;
     private final EventLog.Buffer changes;
     private final EventLog.Buffer outages;
+    private final EventLog.Buffer replicas;
     private final Coalescer.Later later;
     private final Coalescer<DropReason, Drop> drops = new Coalescer<>(DROP_INTERVAL_MILLIS, this::publish);
     private final Map<DropReason, LongAdder> unsent = new ConcurrentHashMap<>();
@@ -48,7 +52,11 @@ public final class NodeEvents implements TransportListener {
     /** One rate-limited logger per reason, so that one kind of error does not suppress another. */
     private final RateLimitedLogger dropLog = new RateLimitedLogger(NodeEvents.class);
 
+    @GuardedBy("this") private ProblemTable.Report problems = ProblemTable.Report.NONE;
+
     private record Peer(MemberId peer) {}
+
+    private record Node(MemberId member, Optional<String> reason) {}
 
     private record Removal(MemberId member, MemberId reportedBy, String reason) {}
 
@@ -72,6 +80,7 @@ public final class NodeEvents implements TransportListener {
         this.later = later;
         changes = log.newBuffer();
         outages = log.newLatestOnlyBuffer();
+        replicas = log.newLatestOnlyBuffer();
     }
 
     @Override
@@ -95,6 +104,37 @@ public final class NodeEvents implements TransportListener {
     /** Reports that a peer became active or inactive. */
     public void active(MemberId peer, boolean active) {
         changes.add(active ? "peer-active" : "peer-inactive", new Peer(peer));
+    }
+
+    /** Reports that a node has attached to the sidecar. */
+    public synchronized void nodeAttached() {
+        problems = ProblemTable.Report.NONE;
+        changes.add("node-attached", new Node(member, Optional.empty()));
+    }
+
+    public void nodeDetached(String reason) {
+        changes.add("node-detached", new Node(member, Optional.of(reason)));
+    }
+
+    /**
+     * Reports those of the node's problems that are new.
+     *
+     * @param current is called with a lock held, so that concurrent changes are reported in order
+     */
+    public synchronized void problemsChanged(Supplier<ProblemTable.Report> current) {
+        ProblemTable.Report known = problems;
+        problems = current.get();
+        for (int i = 0; i < problems.replicas().size(); i++) {
+            String problem = problems.replicas().get(i);
+            if (!known.replicas().contains(problem)) {
+                // The sentence after the listed ones only counts the others, so it supersedes its earlier versions.
+                String subject = i < ProblemTable.MAX_LISTED ? member + " " + problem : member.toString();
+                replicas.add("replica-failed", subject, new Node(member, Optional.of(problem)));
+            }
+        }
+        if (known.stopCause().isEmpty() && problems.stopCause().isPresent()) {
+            changes.add("member-stopped", new Node(member, problems.stopCause()));
+        }
     }
 
     /** Reports that a peer considers the local member removed from the cluster, and returns a description. */

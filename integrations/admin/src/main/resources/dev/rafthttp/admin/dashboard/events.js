@@ -26,6 +26,7 @@ const SUBJECTS = {
   "lane-detached": (e) => ["lane", ...[e.from, e.to].sort()],
   "message-dropped": (e) => ["drop", e.from, e.to, e.type, e.reason],
   "request-rejected": (e) => ["rejection", e.frontend, e.from, e.request, e.status],
+  "replica-failed": (e) => ["replica", e.member, e.reason.replace(/^Not listed.*/, "")],
   "duplicate-member": (e) => ["duplicate", e.from],
 };
 
@@ -55,6 +56,7 @@ function isPartOf({ kind, data, at }, { member, started, ended, removed }) {
   const isRestarting = ended && Math.abs(at - Date.parse(ended)) <= MARGIN_MILLIS;
   const isSymptom =
     kind === "lane-detached" ||
+    kind.startsWith("node-") ||
     (kind === "request-rejected" && (data.status >= 500 || isRestarting)) ||
     (kind === "member-removed" && removed);
   const isDuring = at >= Date.parse(started) - MARGIN_MILLIS && (!ended || at <= Date.parse(ended) + MARGIN_MILLIS);

@@ -124,6 +124,10 @@ const SENTENCES = {
   ],
   draining: (e) => ["warn", `Shutting down within ${e.graceSeconds} s`],
   "member-removed": (e, name) => ["bad", `${name(e.member)} was removed: ${e.reason}`],
+  "node-attached": (e, name) => ["good", `The node of ${name(e.member)} attached`],
+  "node-detached": (e, name) => ["bad", `The node of ${name(e.member)} detached: ${e.reason}`],
+  "replica-failed": (e) => ["bad", e.reason],
+  "member-stopped": (e, name) => ["bad", `${name(e.member)} stopped: ${e.reason}`],
   "member-added": (e) => ["", `${e.name} was added`],
   "member-updated": (e) => ["", `${e.name} was updated`],
   "lane-detached": (e, name) => [
