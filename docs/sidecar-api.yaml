@@ -178,6 +178,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Status"}
+        "503": {$ref: "#/components/responses/Error"}
         default: {$ref: "#/components/responses/Rejected"}
   /v1/groups:
     get:

@@ -127,6 +127,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     public void close() {
         // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
         if (manager.beginClose()) {
+            observer.ifPresent(TransportObserver::onClosing);
             runtime.callback().filter(CallbackNode::hasExecutor).ifPresent(this::stopReceiving);
             runtime.runShutdown(this::shutDown);
         }

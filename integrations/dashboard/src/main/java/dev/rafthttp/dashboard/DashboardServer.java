@@ -149,6 +149,13 @@ final class DashboardServer implements TransportObserver {
     }
 
     @Override
+    public synchronized void onClosing() {
+        if (api != null) {
+            api.detach();
+        }
+    }
+
+    @Override
     public synchronized void close() {
         isClosed = true;
         if (problems != null) {

@@ -26,6 +26,9 @@ public interface TransportObserver extends MessageObserver {
     /** See {@link TransportInternals#setVoters}. */
     void setVoters(Set<MemberId> voters);
 
+    /** Called before the transport closes its streams, whose end is then no outage. Must not block. */
+    void onClosing();
+
     /** Called once, on a thread that may block, even if the transport has not started. */
     void close();
 }

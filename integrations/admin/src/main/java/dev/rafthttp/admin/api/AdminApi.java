@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -48,6 +49,7 @@ public final class AdminApi implements AutoCloseable {
     private final SystemScheduler reports = new SystemScheduler("rafthttp-raft-reporter");
     private final ApiServer server;
     private final Optional<MetricsServer> metricsServer;
+    private volatile boolean isDetached;
 
     /** What the API exposes. Implementations must be thread-safe. */
     public interface Subject extends MemberDirectory {
@@ -142,6 +144,16 @@ public final class AdminApi implements AutoCloseable {
                 .or(subject::notReady);
     }
 
+    private void handleStatus(Request request, Response response, Callback callback) {
+        Object status = subject.status(server.rejectedRequests(), tls());
+        // Check afterward, because the transport may have begun to close meanwhile.
+        if (isDetached) {
+            Json.error(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "shutting down");
+        } else {
+            Json.get(request, response, callback, status);
+        }
+    }
+
     private List<TlsStatus> tls() {
         return Stream.concat(subject.peerTls().stream(), Stream.of(server.tlsStatus()))
                 .toList();
@@ -184,10 +196,11 @@ public final class AdminApi implements AutoCloseable {
     }
 
     /**
-     * Stops health checks, event streams and the extension. Call this before closing a transport, so that the
-     * transport's shutdown events are not published.
+     * Stops health checks, event streams, the status and the extension. Call this before closing a transport, so that
+     * the end of its streams is not published as an outage.
      */
     public void detach() {
+        isDetached = true;
         health.close();
         reports.close();
         events.close();
@@ -218,8 +231,7 @@ public final class AdminApi implements AutoCloseable {
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
             switch (Request.getPathInContext(request)) {
-                case "/v1/status" ->
-                    Json.get(request, response, callback, subject.status(server.rejectedRequests(), tls()));
+                case "/v1/status" -> handleStatus(request, response, callback);
                 case "/v1/groups" ->
                     Json.get(
                             request,
