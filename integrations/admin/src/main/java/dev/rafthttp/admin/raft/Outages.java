@@ -32,6 +32,9 @@ final class Outages {
     /** If a member fails again within this time after an outage, the failure is treated as part of that outage. */
     private static final long SAME_OUTAGE = TimeUnit.SECONDS.toNanos(5);
 
+    /** Removing a running member closes its links within this time before it is gone, which is no failure. */
+    private static final long REMOVAL = TimeUnit.SECONDS.toNanos(1);
+
     /** Outages that have ended, newest first. */
     private final Deque<Outage> past = new ArrayDeque<>();
 
@@ -67,7 +70,7 @@ final class Outages {
         private boolean isCertain;
         private boolean wasUp;
         private boolean isRemoved;
-        private final OutageCause cause = new OutageCause();
+        private OutageCause cause = new OutageCause();
         private Succession succession = new Succession();
 
         Outage(MemberId member, long now) {
@@ -110,6 +113,9 @@ final class Outages {
         for (Outage outage : List.copyOf(open.values())) {
             if (!losses.containsKey(outage.member)) {
                 outage.isRemoved = !members.contains(outage.member);
+                if (outage.isRemoved && now - outage.startedAt < REMOVAL) {
+                    outage.cause = new OutageCause();
+                }
                 end(outage, unreachable, now);
             }
         }

@@ -169,4 +169,12 @@ class OutageStoryTest extends ObserverFixture {
                 .containsExactly("Member a is unreachable: its process is down;"
                         + " b took over 40 groups and c took over 60 groups within 300 ms");
     }
+
+    @Test
+    void shouldNameNoCauseWhenRunningMemberIsRemoved() {
+        toLeader.onEvent(new PeerEvent.ActiveChanged(false));
+        toLeader.onEvent(new PeerEvent.Closed());
+
+        assertThat(observer.status().outages().get(0).explanation()).isEmpty();
+    }
 }
