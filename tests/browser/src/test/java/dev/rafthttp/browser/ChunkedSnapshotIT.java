@@ -135,6 +135,11 @@ class ChunkedSnapshotIT extends SidecarFixture {
                 assertThat(page.locator("#snapshots li")).hasText(new Pattern[] {
                     Pattern.compile("^(To c|From anna|From bert)[\\d.]+ [KM]iB, [\\d.]+ KiB/s")
                 });
+                if (!end.equals(C)) {
+                    // Each request for a chunk carries the snapshot's index, but the member has no entry yet.
+                    assertThat(browser.column("#followers", "Match index").last())
+                            .hasText(Pattern.compile("^[–0]$"));
+                }
                 browser.screenshot("snapshot-chunks-at-" + (end.equals(C) ? "receiver" : "leader"));
             }
             // A silent leader or follower would be reported after 10 s. An election restarts the wait.

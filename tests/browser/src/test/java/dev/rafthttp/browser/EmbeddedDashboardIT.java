@@ -20,7 +20,6 @@ import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.testkit.Timeouts;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
-import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -29,7 +28,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -55,26 +53,6 @@ class EmbeddedDashboardIT {
         void close() throws IOException {
             groups.close();
             store.close();
-        }
-    }
-
-    private static final class Stateless implements StateMachine {
-        @Override
-        public Object runOperation(long index, Object operation) {
-            return operation;
-        }
-
-        @Override
-        public void takeSnapshot(long index, Consumer<Object> chunks) {
-            chunks.accept("");
-        }
-
-        @Override
-        public void installSnapshot(long index, List<Object> chunks) {}
-
-        @Override
-        public Object getNewTermOperation() {
-            return "";
         }
     }
 

@@ -161,7 +161,7 @@ class EmbeddedStatusIT {
                 });
         put("last", 1, 1);
 
-        // Until its links are up, a member is rightly unreachable, and may have no leader.
+        // Until its links are up, the member is rightly unreachable for the leader.
         assertThat(samples)
                 .filteredOn(problems -> !problems.contains("unreachable"))
                 .isNotEmpty()
