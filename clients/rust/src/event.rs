@@ -53,8 +53,8 @@ pub enum Event {
     Snapshot(Offer),
     /// Messages may have been lost. Report the member to Raft as unreachable.
     Loss(Loss),
-    /// A hint that this member's node is gone, has restarted or is silent. It comes once for each outage, after the
-    /// member's messages.
+    /// A hint that this member's node is gone, has restarted or is silent. It comes at most once for each outage,
+    /// after the member's messages.
     Down(u64),
     /// The sidecar stops after this grace period, so a leader should transfer its leadership.
     Draining(Duration),

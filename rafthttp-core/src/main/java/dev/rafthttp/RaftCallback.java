@@ -103,7 +103,7 @@ public interface RaftCallback {
      * for the unreachable timeout. A follower of that peer can start an election without waiting for its timer. The
      * report is a hint that may be wrong, so Raft's safety must not depend on it.
      *
-     * <p>Called once for each outage, which ends when the peer responds or a message from it arrives. A peer that has
+     * <p>Called at most once for each outage, which ends when the peer responds or a message from it arrives. A peer that has
      * never been heard from is not reported, and neither is a full queue or a stream that reopens at once.
      *
      * <p>A peer whose messages still arrive is reported too, each time that this member has been unable to reach it
@@ -113,6 +113,9 @@ public interface RaftCallback {
      * stages, except for ungrouped proposals. It precedes the messages of the peer's next process. If only the node
      * behind a sidecar is replaced, that node's first messages may arrive earlier. A group whose stage remains incomplete
      * delays the call by one second at most, and then loses its backlog from that peer.
+     *
+     * <p>The call is omitted if it has waited a second for earlier messages, and the peer has sent new ones meanwhile.
+     * Those would have to wait too, for a hint that is outdated.
      */
     default void reportDown(MemberId id) {}
 
