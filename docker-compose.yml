@@ -6,6 +6,7 @@
 #
 # Each node connects to its sidecar over a Unix socket in a shared volume, and only the sidecars use the peer network.
 # A node whose volume was emptied stops. `docker compose down --volumes` deletes all data, for a new cluster.
+# CLUSTER_TOKEN tells this cluster from other copies of it. Set it in .env before the first start, and never change it.
 # The fault tests in docs/guides/cluster-tests.md use this file.
 
 x-sidecar: &sidecar
@@ -16,6 +17,7 @@ x-sidecar: &sidecar
 
 x-sidecar-environment: &sidecar-environment
   RAFTHTTP_INITIAL_CLUSTER: &members a=http://sidecar-a:2380,b=http://sidecar-b:2380,c=http://sidecar-c:2380
+  RAFTHTTP_INITIAL_CLUSTER_TOKEN: &token ${CLUSTER_TOKEN:-etcd-cluster}
   # Listen on all interfaces, because the container's address changes when it reconnects to the network.
   RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
@@ -33,6 +35,7 @@ x-node: &node
 
 x-node-environment: &node-environment
   RAFTHTTP_INITIAL_CLUSTER: *members
+  RAFTHTTP_INITIAL_CLUSTER_TOKEN: *token
   RAFTHTTP_NODE: unix:/run/rafthttp/node.sock
   RAFTHTTP_LISTEN_KV: http://0.0.0.0:8080
   # The client URLs as seen from the host. Writes are redirected to the leader's URL.

@@ -4,6 +4,7 @@
 #   ETCDCTL_API=3 etcdctl --endpoints 127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379 endpoint status
 #
 # Set ETCD_VERSION when building the images to select the etcd version, for example ETCD_VERSION=3.5.30.
+# CLUSTER_TOKEN tells this cluster from other copies of it.
 #
 # Each member shares a private network with its relay, where all peer names resolve to the relay. Traffic flows etcd ->
 # relay -> relay -> etcd. Relays buffer incoming snapshots in /var/lib/rafthttp; see docs/guides/relay.md#snapshots.
@@ -15,6 +16,7 @@ x-relay: &relay
 
 x-relay-environment: &relay-environment
   RAFTHTTP_INITIAL_CLUSTER: &frontends a=http://frontend-a:2371,b=http://frontend-b:2372,c=http://frontend-c:2373
+  RAFTHTTP_INITIAL_CLUSTER_TOKEN: &token ${CLUSTER_TOKEN:-etcd-cluster}
   RAFTHTTP_LISTEN_NODE: http://127.0.0.1:2381
   # Log Raft safety violations at ERROR level; see docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
@@ -26,6 +28,7 @@ x-etcd: &etcd
 
 x-etcd-environment: &etcd-environment
   ETCD_INITIAL_CLUSTER: *frontends
+  ETCD_INITIAL_CLUSTER_TOKEN: *token
   ETCD_INITIAL_CLUSTER_STATE: new
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379

@@ -14,7 +14,7 @@ x-node: &node
   pull_policy: never
   entrypoint:
     - /usr/local/bin/raft-node
-    - --cluster=1
+    - --cluster=${CLUSTER_ID:-1}
     - --members=a=http://sidecar-a:2380,b=http://sidecar-b:2380,c=http://sidecar-c:2380
     - --node=unix:/run/rafthttp/node.sock
     - --data=/var/lib/raft/data
@@ -49,7 +49,7 @@ services:
     image: rafthttp
     pull_policy: never
     profiles: [join]
-    command: sidecar --cluster-id 1 --member-id d --peer d=http://sidecar-d:2380
+    command: sidecar --cluster-id ${CLUSTER_ID:-1} --member-id d --peer d=http://sidecar-d:2380
     environment:
       RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
       RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock

@@ -1,7 +1,8 @@
 # Three sidecars, and a place for the node beside each. A second file must give node-a, node-b and node-c an image or a
 # build; see docs/guides/cluster-tests.md. This one names none, so that a mistake cannot start another node.
 #
-# PORT_PREFIX replaces the 818 in the published ports, and SIDECAR_JAVA_OPTS sets JVM options.
+# PORT_PREFIX replaces the 818 in the published ports, and SIDECAR_JAVA_OPTS sets JVM options. CLUSTER_ID, in
+# hexadecimal, tells this cluster from other copies of it.
 
 x-sidecar: &sidecar
   # Build it with: docker build -t rafthttp .
@@ -14,7 +15,7 @@ x-sidecar: &sidecar
     - -c
     - >-
       exec env -u RAFTHTTP_INITIAL_CLUSTER
-      /opt/rafthttp/bin/rafthttp sidecar --cluster-id 1 --peer $$RAFTHTTP_INITIAL_CLUSTER
+      /opt/rafthttp/bin/rafthttp sidecar --cluster-id ${CLUSTER_ID:-1} --peer $$RAFTHTTP_INITIAL_CLUSTER
   networks: [peers]
 
 x-sidecar-environment: &sidecar-environment
@@ -29,7 +30,7 @@ x-sidecar-environment: &sidecar-environment
   JAVA_OPTS: ${SIDECAR_JAVA_OPTS:--Xmx256m}
 
 x-node-environment: &node-environment
-  RAFT_CLUSTER_ID: "1"
+  RAFT_CLUSTER_ID: "${CLUSTER_ID:-1}"
   RAFT_MEMBERS: *members
   RAFT_SIDECAR: unix:/run/rafthttp/node.sock
   RAFT_CLIENT_URLS: a=http://127.0.0.1:${PORT_PREFIX:-818}1,b=http://127.0.0.1:${PORT_PREFIX:-818}2,c=http://127.0.0.1:${PORT_PREFIX:-818}3

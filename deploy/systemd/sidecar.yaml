@@ -4,7 +4,7 @@
 # This member. It is the only value that differs between the hosts.
 name: a
 # All members, with the URLs at which they reach each other. The member and cluster IDs derive from these URLs and the
-# cluster token, so keep both unchanged after the first start.
+# cluster token, so choose a token that no other cluster has, and keep both unchanged after the first start.
 initial-cluster: a=https://raft-a.example.com:2380,b=https://raft-b.example.com:2380,c=https://raft-c.example.com:2380
 initial-cluster-token: production
 listen-peer-urls: https://0.0.0.0:2380

@@ -70,6 +70,14 @@ spec:
                 configMapKeyRef:
                   name: rafthttp-members
                   key: RAFTHTTP_INITIAL_CLUSTER
+            # Tells this cluster from others with the same URLs. The member IDs derive from it, so create the ConfigMap
+            # before the first start, and never change it. A cluster that began without it has the default token.
+            - name: RAFTHTTP_INITIAL_CLUSTER_TOKEN
+              valueFrom:
+                configMapKeyRef:
+                  name: rafthttp-cluster
+                  key: token
+                  optional: true
             - name: RAFTHTTP_LISTEN_PEER_URLS
               value: http://0.0.0.0:2380
             # Containers in a pod share the loopback interface. The probes also use this address.
@@ -148,6 +156,12 @@ spec:
                 configMapKeyRef:
                   name: rafthttp-members
                   key: RAFTHTTP_INITIAL_CLUSTER
+            - name: RAFTHTTP_INITIAL_CLUSTER_TOKEN
+              valueFrom:
+                configMapKeyRef:
+                  name: rafthttp-cluster
+                  key: token
+                  optional: true
             - name: RAFTHTTP_NODE
               value: http://127.0.0.1:2381
             - name: RAFTHTTP_DATA_DIR

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -66,6 +67,22 @@ class ComposeFilesIT {
                 .asString()
                 .contains("https://sidecar-a:2380")
                 .doesNotContainPattern("http://[^:]+:2380");
+    }
+
+    /** The default must stay, because existing volumes belong to the IDs that derive from it. */
+    @ParameterizedTest
+    @CsvSource({"'', etcd-cluster", "staging, staging"})
+    void shouldGiveEveryServiceSameClusterToken(String given, String expected) {
+        String config = Command.of("docker", "compose", "--file", "docker-compose.yml", "config")
+                .env("CLUSTER_TOKEN", given)
+                .in(ROOT)
+                .check();
+        Map<String, Map<String, Map<String, Map<String, String>>>> merged = new Yaml().load(config);
+
+        assertThat(merged.get("services").values())
+                .hasSize(6)
+                .allSatisfy(service -> assertThat(service.get("environment"))
+                        .containsEntry("RAFTHTTP_INITIAL_CLUSTER_TOKEN", expected));
     }
 
     @ParameterizedTest

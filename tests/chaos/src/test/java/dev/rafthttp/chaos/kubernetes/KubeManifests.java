@@ -76,11 +76,19 @@ record KubeManifests(String name, List<HasMetadata> resources) {
     Map<String, String> environment(String container, String podName) {
         Map<String, String> environment = new LinkedHashMap<>();
         for (EnvVar variable : container(container).getEnv()) {
-            if (environment.putIfAbsent(variable.getName(), value(variable, podName)) != null) {
+            if (!isUnset(variable) && environment.putIfAbsent(variable.getName(), value(variable, podName)) != null) {
                 throw new AssertionError("duplicate variable " + variable.getName() + " in container " + container);
             }
         }
         return environment;
+    }
+
+    /** Returns whether a variable refers to an optional ConfigMap, which the user creates. */
+    private static boolean isUnset(EnvVar variable) {
+        EnvVarSource source = variable.getValueFrom();
+        return source != null
+                && source.getConfigMapKeyRef() != null
+                && Boolean.TRUE.equals(source.getConfigMapKeyRef().getOptional());
     }
 
     private String value(EnvVar variable, String podName) {

@@ -9,6 +9,7 @@ import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.tls.PeerTls;
+import io.fabric8.kubernetes.api.model.ConfigMapKeySelector;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerPort;
 import io.fabric8.kubernetes.api.model.EnvVar;
@@ -51,6 +52,7 @@ class KubeManifestsIT {
     private static final Set<String> NODE_VARIABLES = Set.of(
             "RAFTHTTP_NAME",
             "RAFTHTTP_INITIAL_CLUSTER",
+            "RAFTHTTP_INITIAL_CLUSTER_TOKEN",
             "RAFTHTTP_NODE",
             "RAFTHTTP_DATA_DIR",
             "RAFTHTTP_LISTEN_KV",
@@ -161,6 +163,17 @@ class KubeManifestsIT {
                         rule(new IntOrString(peerPort), new NetworkPolicyPeer(null, null, members)),
                         rule(new IntOrString("kv"), new NetworkPolicyPeer(null, null, new LabelSelector())),
                         rule(new IntOrString(metricsPort), new NetworkPolicyPeer(null, monitoring, null)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("all")
+    void shouldGiveSidecarAndNodeSameOptionalClusterToken(KubeManifests manifests) {
+        for (String container : List.of("sidecar", "node")) {
+            assertThat(manifests.container(container).getEnv())
+                    .filteredOn(variable -> variable.getName().equals("RAFTHTTP_INITIAL_CLUSTER_TOKEN"))
+                    .extracting(variable -> variable.getValueFrom().getConfigMapKeyRef())
+                    .containsExactly(new ConfigMapKeySelector("token", "rafthttp-cluster", true));
+        }
     }
 
     private static NetworkPolicyIngressRule rule(IntOrString port, NetworkPolicyPeer from) {
