@@ -105,7 +105,8 @@ class ServiceAvailabilityIT extends ReplicaFixture {
 
         int next = leader();
         awaitInStatus(1, "a bug");
-        awaitInStatus(next, member(1).groups() == null ? "\"kind\": \"unreachable\"" : "no response from the replicas [1]");
+        awaitInStatus(
+                next, member(1).groups() == null ? "\"kind\": \"unreachable\"" : "no response from the replicas [1]");
         assertThat(member(5 - next).replicate().apply("b")).succeedsWithin(AWAIT_TIMEOUT);
     }
 

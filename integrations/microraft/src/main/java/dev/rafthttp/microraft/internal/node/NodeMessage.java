@@ -37,7 +37,11 @@ public sealed interface NodeMessage {
     record Snapshot(InstallSnapshotRequest offer, int firstChunk, List<Payload> chunks, boolean isRun)
             implements NodeMessage {}
 
-    /** @param maxBytes the size of the run that the follower accepts, or 0 if it has version 0.3.0 */
+    /**
+     * Asks the leader for the next chunks of its snapshot.
+     *
+     * @param maxBytes the size of the run that the follower accepts, or 0 if it has version 0.3.0
+     */
     record ChunkRequest(InstallSnapshotResponse message, long maxBytes) implements NodeMessage {}
 
     /** Asks the leader of a term to append operations, or for a read index if there are none. */
