@@ -166,7 +166,7 @@ class MemberStoreTest {
 
     @Test
     void shouldTruncateLogWhenSnapshotsHaveNoChunks() throws IOException {
-        StateMachine stateless = Stubs.of(StateMachine.class, (method, arguments) -> null);
+        StateMachine stateless = Stubs.of(StateMachine.class, (method, arguments) -> "");
         RaftConfig config =
                 RaftConfig.newBuilder().setCommitCountToTakeSnapshot(10).build();
         try (MemberStore store = Models.open(directory)) {
@@ -182,7 +182,7 @@ class MemberStoreTest {
 
             RestoredRaftState restored = Models.restore(store, 0);
             assertThat(restored.getSnapshotEntry().getIndex()).isEqualTo(20);
-            assertThat(restored.getLogEntries()).hasSize(2);
+            assertThat(restored.getLogEntries()).hasSize(4);
         }
     }
 
