@@ -131,7 +131,7 @@ class RollingUpgradeIT {
         catchUpBehindNewSidecars(buildOldJavaNode(), 5_600);
     }
 
-    /** Two nodes elect a leader and commit so many writes that the third one, which starts later, needs a snapshot. */
+    /** Two nodes commit so many writes that the third one, which is down meanwhile, needs a snapshot. */
     private void catchUpBehindNewSidecars(Path oldNode, int writesToForceSnapshot) throws IOException {
         for (String id : List.of("a", "b", "c")) {
             addMember(id);
@@ -144,9 +144,15 @@ class RollingUpgradeIT {
                     .toArray(String[]::new));
         }
         List<RaftMember> majority = members.subList(0, 2);
-        for (RaftMember member : majority) {
+        RaftMember late = members.get(2);
+        // The Java node begins a cluster only with all members.
+        for (RaftMember member : members) {
             member.startNode(oldNode, StoreCluster.urls(members));
         }
+        eventually("the first write")
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> late.put("first", "value"));
+        late.killNode();
         try (WriteLoad load = WriteLoad.start(
                 Collections.nCopies(16, majority).stream()
                         .flatMap(List::stream)
@@ -155,7 +161,6 @@ class RollingUpgradeIT {
                 Duration.ZERO)) {
             load.awaitMore(writesToForceSnapshot, RaftMember.TIMEOUT);
         }
-        RaftMember late = members.get(2);
 
         late.startNode(oldNode, StoreCluster.urls(members));
 
