@@ -7,6 +7,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.dashboard.Dashboard;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftGroups;
@@ -252,7 +253,7 @@ abstract class ReplicaFixture extends SidecarFixture {
                         Map.of(),
                         Dialect.PUSH,
                         ServerVersion.DEFAULT),
-                defaults.transport().with(transport -> transport.maxMessageBytes(MAX_MESSAGE_BYTES)),
+                TransportSettings.DEFAULT.with(transport -> transport.maxMessageBytes(MAX_MESSAGE_BYTES)),
                 new ApiSettings(address, Optional.empty(), Optional.empty()),
                 directory.resolve("snapshots-" + id),
                 defaults.snapshotQuota(),
