@@ -14,6 +14,7 @@ import io.microraft.exception.IndeterminateStateException;
 import io.microraft.report.RaftGroupMembers;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -80,6 +81,9 @@ class LinearizabilityTest extends Simulation {
                 cluster.runFor(Duration.ofNanos(cluster.random.nextInt(i % 5 == 0 ? 150_000_000 : 2_000_000)));
             }
             cluster.sent.clear();
+        }
+        if (seed % 8 == 7) {
+            fillLogAndReplaceLeaders();
         }
         new LivenessPhase(cluster, links, (member, isWrite) -> call(member, isWrite ? 1 : 4, 5000)).run();
         cluster.members().forEach(member -> member.setBlocked(false));
@@ -167,6 +171,38 @@ class LinearizabilityTest extends Simulation {
             case 6, 7 -> changeMembership(leader, voters);
             default -> heal();
         }
+    }
+
+    /** Stops all commits just before a snapshot, where the log has the least room, and lets further terms begin. */
+    private void fillLogAndReplaceLeaders() {
+        heal();
+        cluster.runFor(Duration.ofSeconds(20));
+        Member leader = latestLeader();
+        int interval = cluster.config.getCommitCountToTakeSnapshot();
+        for (int i = 0; i < 2 * interval && leader.state.applied % interval != interval - 1; i++) {
+            cluster.await(call(leader, 1, 3000));
+        }
+        cluster.losing =
+                message -> message.getType() == MessageType.MsgAppResp && message.getIndex() > leader.state.applied;
+        for (int i = 0; i < 30; i++) {
+            call(leader, 1, 3000);
+        }
+        for (int terms = 1 + cluster.random.nextInt(3); terms > 0; terms--) {
+            cluster.runFor(Duration.ofSeconds(1));
+            Member former = latestLeader();
+            long last = former.store.lastIndex();
+            cluster.losing = message ->
+                    (message.getTo() == former.id && message.getType() != MessageType.MsgHeartbeat && former.leads())
+                            || (message.getType() == MessageType.MsgAppResp && message.getIndex() > last);
+            cluster.members().stream().filter(member -> member != former).forEach(member -> member.reportDown(former));
+        }
+        cluster.runFor(Duration.ofSeconds(1));
+    }
+
+    private Member latestLeader() {
+        return cluster.members().stream()
+                .max(Comparator.comparing(Member::leads).thenComparing(Member::term))
+                .orElseThrow();
     }
 
     private void kill(Member member) {

@@ -81,8 +81,11 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
 
     @Override
     public String toString() {
-        long last = entries.isEmpty() ? snapshotIndex() : entries.lastKey();
-        return "snapshot " + snapshotIndex() + ", last entry " + last + " of term " + termAt(last);
+        return "snapshot " + snapshotIndex() + ", last entry " + lastIndex() + " of term " + termAt(lastIndex());
+    }
+
+    long lastIndex() {
+        return entries.isEmpty() ? snapshotIndex() : entries.lastKey();
     }
 
     int durableTerm() {
