@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.concurrent.WriteScheduler;
+import dev.rafthttp.internal.health.OutageKind;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.net.UrlPicker;
 import dev.rafthttp.internal.node.LocalNode;
@@ -85,6 +86,7 @@ class DependenciesTest {
                                 TransportObserver.class,
                                 PeerManager.class,
                                 RaftReports.class,
+                                OutageKind.class,
                                 GuardedSource.class,
                                 StagingDirectory.class,
                                 StagedSnapshot.class))))
