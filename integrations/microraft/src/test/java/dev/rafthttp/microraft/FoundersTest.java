@@ -33,6 +33,21 @@ class FoundersTest extends Simulation {
     }
 
     @Test
+    void shouldReplaceFirstLeaderThatDiesBeforeItsFirstEntryArrives() {
+        cluster.losing = message -> message.getType() == MessageType.MsgApp;
+        LongStream.of(1, 2, 3).forEach(cluster::start);
+        cluster.runFor(Duration.ofSeconds(3));
+        Member first =
+                cluster.members().stream().filter(Member::leads).findAny().orElseThrow();
+
+        first.kill();
+        cluster.losing = message -> false;
+        cluster.runFor(Duration.ofMinutes(1));
+
+        assertThat(cluster.await(cluster.member(first.id % 3 + 1).write("w"))).isCompleted();
+    }
+
+    @Test
     void shouldElectFirstLeaderWithMajorityWhenOptionIsSet() {
         cluster.options = builder -> builder.options().foundsWithMajority = true;
         cluster.start(1);

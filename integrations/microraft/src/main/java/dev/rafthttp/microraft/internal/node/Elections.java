@@ -306,6 +306,7 @@ final class Elections {
                                 .build())
                 .run();
         if (request.getTerm() == state.term() && request.getSender().equals(state.votedEndpoint())) {
+            founders.onVoteGranted(request);
             attempts = 0;
             yieldFor(timeoutNanos);
         }

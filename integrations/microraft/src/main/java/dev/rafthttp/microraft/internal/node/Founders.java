@@ -2,6 +2,7 @@ package dev.rafthttp.microraft.internal.node;
 
 import io.microraft.RaftEndpoint;
 import io.microraft.impl.state.RaftState;
+import io.microraft.model.message.VoteRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,6 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A replica without a log campaigns only if every founder grants its pre-vote, and one that has a log never does.
+ *       Its vote for a candidate without a log ends that need, because all founders have supported that candidate.
  *   <li>It takes no entry from a leader that has other founders. A part of that log would let it campaign with a
  *       majority of its own founders.
  * </ul>
@@ -38,6 +40,7 @@ final class Founders {
     /** The founders that did not grant the last pre-vote, and have not granted the current one. */
     private final List<RaftEndpoint> awaited = new ArrayList<>();
 
+    private boolean hasVotedInFirstElection;
     private boolean hasMetOtherFounders;
     private @Nullable String problem;
 
@@ -61,7 +64,12 @@ final class Founders {
 
     /** Returns whether the node needs the pre-vote of every founder, instead of a majority. */
     boolean areAllNeeded() {
-        return hasNoLog() && !host.shared().foundsWithMajority();
+        return hasNoLog() && !hasVotedInFirstElection && !host.shared().foundsWithMajority();
+    }
+
+    /** Lets a majority go on if the first leader fails before its first entry arrives. */
+    void onVoteGranted(VoteRequest request) {
+        hasVotedInFirstElection |= request.getLastLogIndex() == 0;
     }
 
     private boolean hasNoLog() {
