@@ -16,6 +16,7 @@ import dev.rafthttp.internal.health.OutageLog;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.OperationCodec;
+import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.microraft.store.MemberStore;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
@@ -87,7 +88,7 @@ class AlarmsIT {
                     // On a busy machine, a dial that times out would be a real failure.
                     .transport(transport -> transport.unreachableTimeout(Timeouts.LONG))
                     .transport(Dashboard.builder(dashboard.getHost(), dashboard.getPort())::addTo)
-                    .build(new Stateless(), OperationCodec.strings(), store.storage());
+                    .build(new NoOpStateMachine(), OperationCodec.strings(), store.storage());
             raft.start();
         }
 

@@ -14,6 +14,7 @@ import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftGroups;
 import dev.rafthttp.microraft.OperationCodec;
+import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.microraft.store.MemberStore;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
@@ -81,7 +82,7 @@ class EmbeddedDashboardIT {
                     store.storage(),
                     raft -> raft.setLocalEndpoint(local)
                             .setInitialGroupMembers(List.copyOf(endpoints))
-                            .setStateMachine(new Stateless()));
+                            .setStateMachine(new NoOpStateMachine()));
         }
         return member;
     }
