@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A service stays up through its operator's mistakes, partial failures and restarts, over real connections. */
+/** A service stays up through operator errors, partial failures and restarts, over real connections. */
 @Tag("service")
 @ParameterizedClass
 @EnumSource(ReplicaFixture.Setup.class)
